@@ -27,10 +27,10 @@ export function packages(): Corpus {
 }
 
 /** The definitions of `wordnet-base`. The size of one is its length. */
-export function wordNet(): Corpus {
+export function wordNet(root = ''): Corpus {
   const rows = ['noun', 'verb', 'adj', 'adv'].flatMap((part) =>
     fs
-      .readFileSync(`/usr/share/wordnet/data.${part}`, 'utf8')
+      .readFileSync(`${root}/usr/share/wordnet/data.${part}`, 'utf8')
       .split('\n')
       .filter((line) => /^\d/.test(line))
       .map((line) => {

@@ -60,8 +60,8 @@ export class MeasuredServer {
   }
 
   /** Without its thread pool, which costs it more processor time. */
-  static rediSearch(port: number): Promise<MeasuredServer> {
-    const module = ['--loadmodule', '/usr/lib/redis/modules/redisearch.so', 'SAFEMODE'];
+  static rediSearch(port: number, root = ''): Promise<MeasuredServer> {
+    const module = ['--loadmodule', `${root}/usr/lib/redis/modules/redisearch.so`, 'SAFEMODE'];
     return new MeasuredServer(port, ['redis-server', '--save', '', ...module]).start();
   }
 

@@ -185,6 +185,8 @@ export const featureVersions = {
 
   /** Synonyms, dictionaries, PHONETIC, SVS-VAMANA, more languages, and tags that add to scores. */
   extendedSearch: 20,
+  /** FT.SUGADD and its type. */
+  suggestions: 20,
 } satisfies Record<string, number>;
 
 /**

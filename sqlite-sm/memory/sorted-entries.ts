@@ -22,7 +22,21 @@ interface Run {
   length: number;
   /** A copy of the list has the same entries: they are not to be written to. */
   isShared: boolean;
+  /** Cached by `keyBlocks` until the next change. */
+  summary: readonly number[] | undefined;
 }
+
+/** The keys of consecutive entries. Valid until the next change. */
+export interface KeyBlock {
+  readonly firstRank: number;
+  readonly keys: Float64Array;
+  /** The part of `keys` that belongs to the block. */
+  readonly start: number;
+  readonly count: number;
+  readonly summary: readonly number[] | undefined;
+}
+
+export type Summarize = (keys: Float64Array) => readonly number[];
 
 /** The position of an entry, or where it would be. Valid until the next change. */
 interface Place {
@@ -39,20 +53,24 @@ export class SortedEntries {
   /** Below 0 when the first entry comes first. Never 0 for two different entries. */
   readonly #compare: Compare;
   readonly #keyOf: KeyOf | undefined;
+  readonly #isSortedByKey: boolean;
   #length = 0;
   /** By run: how many entries lie before it. True of the first `#startsKnown` runs. */
   #starts = new Uint32Array(8);
   #startsKnown = 0;
+  /** The run that `#placeOf` found last. Only a hint. */
+  #lastPlaced = 0;
 
-  /** `keyOf`: the first criterion of `compare`. */
-  constructor(compare: Compare, keyOf?: KeyOf) {
+  /** `keyOf`: the first criterion of `compare`, or else only a number for `keyBlocks`. */
+  constructor(compare: Compare, keyOf?: KeyOf, isSortedByKey = true) {
+    this.#isSortedByKey = isSortedByKey;
     this.#compare = compare;
     this.#keyOf = keyOf;
   }
 
   /** Returns a list with the same entries. Both share the memory until one of them changes it. */
   copy(compare: Compare, keyOf?: KeyOf): SortedEntries {
-    const copy = new SortedEntries(compare, keyOf);
+    const copy = new SortedEntries(compare, keyOf, this.#isSortedByKey);
     for (const run of this.#runs) {
       run.isShared = true;
       copy.#runs.push({ ...run });
@@ -202,16 +220,42 @@ export class SortedEntries {
     }
   }
 
+  /**
+   * The keys from one rank up to another, which is excluded. Each whole array has a summary. Where
+   * the blocks are divided differs between replicas.
+   */
+  keyBlocks(first: number, end: number, summarize: Summarize): KeyBlock[] {
+    const blocks: KeyBlock[] = [];
+    let { run: number, at: start } = this.#placeOf(first);
+    for (let firstRank = first; firstRank < end; number++, start = 0) {
+      const run = this.#runs[number] as Run;
+      const keys = run.keys!;
+      const count = Math.min(run.length - start, end - firstRank);
+      const isWhole = count === run.length;
+      if (isWhole) run.summary ??= summarize(keys.subarray(0, count));
+      blocks.push({ firstRank, keys, start, count, summary: isWhole ? run.summary : undefined });
+      firstRank += count;
+    }
+    return blocks;
+  }
+
   #placeOf(rank: number): Place {
     assert(rank >= 0 && rank < this.#length, 'There are not that many entries');
     // The last run that begins at or before it.
     let low = 0;
     let high = this.#runs.length - 1;
+    // A search by rank asks for ever closer ranks.
+    const last = this.#lastPlaced;
+    if (last <= high && last < this.#startsKnown) {
+      const at = rank - (this.#starts[last] as number);
+      if (at >= 0 && at < (this.#runs[last] as Run).length) return { run: last, at };
+    }
     while (low < high) {
       const middle = (low + high + 1) >>> 1;
       if (this.#startOf(middle) <= rank) low = middle;
       else high = middle - 1;
     }
+    this.#lastPlaced = low;
     return { run: low, at: rank - this.#startOf(low) };
   }
 
@@ -239,7 +283,7 @@ export class SortedEntries {
 
   /** Whether what a run has at a position comes before an entry with this key. */
   #isBefore({ entries, keys }: Run, at: number, entry: number, key: number): boolean {
-    const other = keys === undefined ? key : (keys[at] as number);
+    const other = keys === undefined || !this.#isSortedByKey ? key : (keys[at] as number);
     return other === key ? this.#compare(entries[at] as number, entry) < 0 : other < key;
   }
 
@@ -272,7 +316,7 @@ export class SortedEntries {
 
   #addRun(capacity: number): Run {
     const keys = this.#keyOf === undefined ? undefined : new Float64Array(capacity);
-    const run = { entries: new Uint32Array(capacity), keys, length: 0, isShared: false };
+    const run = makeRun(new Uint32Array(capacity), keys, 0);
     this.#runs.push(run);
     return run;
   }
@@ -286,7 +330,8 @@ export class SortedEntries {
     const half = entriesMax / 2;
     const entries = run.entries.slice(half);
     const keys = run.keys?.slice(half);
-    this.#runs.splice(place.run + 1, 0, { entries, keys, length: half, isShared: false });
+    this.#runs.splice(place.run + 1, 0, makeRun(entries, keys, half));
+    run.summary = undefined;
     run.length = half;
     this.#insert(entry, key);
   }
@@ -302,6 +347,10 @@ export class SortedEntries {
     run.length += next.length;
     this.#runs.splice(at + 1, 1);
   }
+}
+
+function makeRun(entries: Uint32Array, keys: Float64Array | undefined, length: number): Run {
+  return { entries, keys, length, isShared: false, summary: undefined };
 }
 
 /** The run must have fewer than `entriesMax` entries. */
@@ -328,8 +377,11 @@ function reallocate(run: Run, capacity: number): void {
     run.keys.set(keys);
   }
   run.isShared = false;
+  run.summary = undefined;
 }
 
+/** Before each change. */
 function own(run: Run): void {
+  run.summary = undefined;
   if (run.isShared) reallocate(run, run.entries.length);
 }

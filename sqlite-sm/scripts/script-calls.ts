@@ -177,6 +177,8 @@ export class ScriptCalls {
   /** Undefined when it is no data command. */
   #find([name, second]: readonly Buffer[]): Command | undefined {
     const command = this.#commands.find(name as Buffer);
+    // Older versions refuse these like the other commands of search.
+    if (command?.module === 'search' && !this.keyspace.features.suggestions) return undefined;
     if (command !== undefined && !command.name.includes('|')) return command;
     const container = (name as Buffer).toString('latin1');
     // The commands that the group gives itself are no script's business.

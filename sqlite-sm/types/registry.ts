@@ -17,6 +17,7 @@ import { setDefinition } from './set/index.js';
 import { sortedSetDefinition } from './sorted-set/index.js';
 import { streamDefinition } from './stream/index.js';
 import { stringDefinition } from './string/index.js';
+import { suggestionsDefinition } from './suggestions/index.js';
 import { vectorSetDefinition } from './vector-set/index.js';
 
 export const collectionDefinitions: readonly CollectionDefinition[] = [
@@ -28,6 +29,7 @@ export const collectionDefinitions: readonly CollectionDefinition[] = [
   bloomDefinition,
   jsonDefinition,
   vectorSetDefinition,
+  suggestionsDefinition,
 ];
 
 export const definitions: readonly TypeDefinition[] = [stringDefinition, ...collectionDefinitions];
@@ -44,16 +46,17 @@ for (const { code, encodings } of collectionTypes) {
 /** As TYPE prints them. */
 export const typeNames = definitions.map(({ type }) => type.name);
 
-/** It has commands, but no type. */
+/** Its indexes are older than its type. */
 const searchModule: Module = {
-  name: 'search',
-  version: 80600,
+  ...suggestionsDefinition.module!,
   applyVersion: featureVersions.search,
 };
 
 /** The modules that a group with this apply version has. */
 export function modulesAt(applyVersion: number): readonly Module[] {
-  const modules = [...definitions.flatMap(({ module }) => module ?? []), searchModule];
+  const modules = definitions.flatMap(({ module }) =>
+    module?.name === searchModule.name ? searchModule : (module ?? []),
+  );
   return modules.filter((each) => each.applyVersion <= applyVersion);
 }
 

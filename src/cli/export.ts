@@ -99,7 +99,8 @@ export const exportOptions = {
   },
   'with-modules': {
     type: 'boolean',
-    describe: 'The server has the modules of Redis 8, for JSON, Bloom filters and vector sets',
+    describe:
+      'The server has the modules of Redis 8, for JSON, suggestions, Bloom filters and vector sets',
   },
   ...encryptionOptions,
   ...decryptionOptions,

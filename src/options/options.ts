@@ -673,7 +673,7 @@ export const serverOptionTable = {
     isMutable: true,
     meaning:
       'Whether such a Redis replica has the modules of Redis 8. Without them it cannot follow ' +
-      'while there are JSON documents, Bloom filters or vector sets',
+      'while there are JSON documents, suggestions, Bloom filters or vector sets',
   },
   'slot-move-rate': {
     type: 'memory',

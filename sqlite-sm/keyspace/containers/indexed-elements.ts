@@ -18,7 +18,7 @@ import { fitsOneLoad, type Large } from '../../memory/large-values.js';
 import type { NameHash } from '../../memory/name-hash.js';
 import { NameTable } from '../../memory/name-table.js';
 import { Prefetch } from '../../memory/prefetch.js';
-import { SortedEntries } from '../../memory/sorted-entries.js';
+import { type KeyBlock, SortedEntries, type Summarize } from '../../memory/sorted-entries.js';
 import type { Undo } from '../../memory/undo.js';
 import { Addition, RangeRemoval, Removal, Replacement } from './element-steps.js';
 import { detailBytes, ElementStore } from './element-store.js';
@@ -73,9 +73,8 @@ export class IndexedElements implements Large {
     this.#store = new ElementStore(this.#layout.hasValues, source.#store);
     this.#table = source.#table.copy(this.#store.slabs);
     this.#order = source.#order.copy((a, b) => this.#store.numberOf(a) - this.#store.numberOf(b));
-    this.#ranks = source.#ranks?.copy(
-      (a, b) => this.#store.compareRanks(a, b),
-      (element) => this.#store.detailOf(element),
+    this.#ranks = source.#ranks?.copy(this.#rankOrder(), (element) =>
+      this.#store.detailOf(element),
     );
     this.#list = source.#list?.copy((a, b) => this.#store.compareNames(a, b));
   }
@@ -325,6 +324,16 @@ export class IndexedElements implements Large {
     return this.#store.elementAt(this.#ranks!.at(rank)).name as Buffer;
   }
 
+  /** @internal Shows one element where it lies in memory. */
+  visitRank(rank: number, onStored: OnStored): void {
+    this.#store.show(this.#ranks!.at(rank), onStored);
+  }
+
+  /** @internal The details of a range of ranks, as in `SortedEntries.keyBlocks`. */
+  detailBlocks(first: number, end: number, summarize: Summarize): KeyBlock[] {
+    return this.#ranks!.keyBlocks(first, end, summarize);
+  }
+
   namesBefore(isBefore: (detail: number) => boolean, limit: number): Buffer[] {
     const names: Buffer[] = [];
     this.walkRanks(0, ({ name, detail }) => {
@@ -493,11 +502,17 @@ export class IndexedElements implements Large {
     this.#list?.removeMarked(marks, elements.length);
   }
 
+  #rankOrder(): (a: number, b: number) => number {
+    if (this.#layout.isRankedByName) return (a, b) => this.#store.compareNames(a, b);
+    return (a, b) => this.#store.compareRanks(a, b);
+  }
+
   #rank(element: number, staysInList = false): void {
     if (!this.#store.hasDetail(element)) return;
     this.#ranks ??= new SortedEntries(
-      (a, b) => this.#store.compareRanks(a, b),
+      this.#rankOrder(),
       (element) => this.#store.detailOf(element),
+      !this.#layout.isRankedByName,
     );
     this.#ranks.add(element);
     if (staysInList || !this.#isListed(element)) return;

@@ -22,6 +22,8 @@ export interface PackedLayout {
    * out: none are.
    */
   readonly listedFrom?: number;
+  /** @internal The ranks of an index follow the names alone, so it cannot search by detail. */
+  readonly isRankedByName?: true;
 }
 
 const detailBytes = 8;

@@ -16,7 +16,6 @@ const sentences: Readonly<Record<string, string>> = {
 export const namesOfRefused: readonly string[] = Object.keys(sentences);
 
 const ofSearch = Object.entries({
-  'Holt has no suggestions': 'sugadd sugdel sugget suglen',
   'Holt has no synonyms': 'syndump synupdate',
   'Holt does not check spelling': 'dictadd dictdel dictdump spellcheck',
   'FT.EXPLAIN shows how a query is parsed': 'profile',

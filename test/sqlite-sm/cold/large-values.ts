@@ -12,4 +12,5 @@ export const largeValues: Readonly<Record<string, (key: string) => string[]>> = 
   zset: (key) => ['ZADD', key, ...texts.flatMap((text, at) => [`${at / 3}`, text])],
   'MBbloom--': (key) => ['BF.INSERT', key, 'CAPACITY', '30000', 'ITEMS', ...times(9, String)],
   'ReJSON-RL': (key) => ['JSON.MERGE', key, '$', document],
+  trietype0: (key) => ['FT.SUGADD', key, 'ab', '0.1', 'PAYLOAD', texts.join()],
 };

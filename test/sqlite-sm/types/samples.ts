@@ -12,6 +12,7 @@ import { randomSetCommand } from './set-commands.js';
 import * as shapes from './shapes.js';
 import { randomSortedSetCommand } from './sorted-set-commands.js';
 import { RandomStreamCommands } from './stream-commands.js';
+import { randomSuggestionCommand } from './suggestion-commands.js';
 import { fp32, randomVectorSetCommand } from './vector-set-commands.js';
 
 /** A value on which commands are expensive. */
@@ -177,5 +178,11 @@ export const samplesOfTypes: readonly TypeSamples[] = [
       change: ['VSETATTR', key, 'e7', '{"n":1}'],
     }),
     shapes: shapes.vectorSetShapes,
+  },
+  {
+    type: 'trietype0',
+    commandsOf: () => randomSuggestionCommand,
+    large: largeBy((key, text) => ['FT.SUGADD', key, text.slice(-9), '0.1', 'PAYLOAD', text]),
+    shapes: shapes.suggestionShapes,
   },
 ];

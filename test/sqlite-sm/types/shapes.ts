@@ -322,3 +322,28 @@ export function vectorSetShapes(size: number): Shape[] {
     }),
   ];
 }
+
+export function suggestionShapes(size: number): Shape[] {
+  const shapeOf = (
+    title: string,
+    count: number,
+    element: Shape['element'],
+    payload = 'p',
+  ): Shape => ({
+    title: `a dictionary of ${title}`,
+    count,
+    element,
+    values: { prefix: '$ e $', max: '1 1000000 5', payload },
+    make: (key) =>
+      times(count, (at) => ['FT.SUGADD', key, element(at), `${at}`, 'PAYLOAD', payload]),
+  });
+  const ideograph = (at: number) =>
+    Buffer.from(String.fromCodePoint(0x4e00 + at)).toString('latin1');
+  return [
+    shapeOf('packed suggestions', 64, (at) => padded(100)((at * 37) % 101)),
+    shapeOf('many suggestions', size, padded(10)),
+    shapeOf('long suggestions', 250, (at) => `${'E'.repeat(at % 250)}${at}`.padEnd(254, 'E')),
+    shapeOf('many initials', size, (at) => `${ideograph(at)}ee`),
+    shapeOf('long payloads', 4, padded(10), 'p'.repeat(40 * size)),
+  ];
+}

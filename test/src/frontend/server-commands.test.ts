@@ -406,6 +406,7 @@ describe('Server commands', () => {
 
   it('the commands of search have their category and module', () => {
     const names = serverCommands.map(({ name }) => name).filter((name) => name.startsWith('ft.'));
+    names.push('ft.sugadd', 'ft.sugdel', 'ft.sugget', 'ft.suglen');
     assert((run('acl cat') as string[]).includes('search'));
     for (const line of [
       'acl cat search',
@@ -433,7 +434,7 @@ describe('Server commands', () => {
     const reads = allowed('+@search', '-@write', '-@dangerous', '-ft.sugadd');
     assert.equal(
       reads.join(' ').replaceAll('ft.', ''),
-      'search aggregate hybrid tagvals info _list _definition explain explaincli cursor',
+      'sugget suglen search aggregate hybrid tagvals info _list _definition explain explaincli cursor',
     );
   });
 

@@ -83,7 +83,8 @@ describe('The reader of a replication stream', () => {
     const notes: string[] = [];
     read(['FT.SYNUPDATE i 1 car auto'], { note: (_, text) => notes.push(text) });
     assert.match(String(notes), /^warning: the source sent FT.SYNUPDATE/);
-    assert.throws(() => read(['FT.SUGADD key word 1']), CannotImportError);
+    assert.throws(() => read(['FT.ADD i key 1 FIELDS f word']), CannotImportError);
+    assert.deepEqual(read(['FT.SUGADD key word 1']).calls, ['FT.SUGADD key word 1']);
   });
 
   it("lowers Valkey's times of fields to the limit, with a note", () => {

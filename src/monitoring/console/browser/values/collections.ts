@@ -190,3 +190,22 @@ export async function readVectorSet(request: PageRequest): Promise<ValuePage> {
   });
   return { heads: ['Element', 'Vector', 'Attributes'], rows, next };
 }
+
+export async function readSuggestions({
+  connection,
+  key,
+  length,
+}: PageRequest): Promise<ValuePage> {
+  const texts = await connection.call<Bytes[]>('FT.SUGGET', key, '', 'MAX', pageSize);
+  return {
+    ...(length > texts.length && { note: `These ${texts.length} have the highest scores.` }),
+    heads: ['Suggestion'],
+    rows: texts.map((text) => ({
+      cells: [text],
+      edits: [deletion('Delete', text, ['FT.SUGDEL', key, text])],
+    })),
+    edits: [
+      addition(key, ['Suggestion', 'Score'], (text, score) => ['FT.SUGADD', key, text, score]),
+    ],
+  };
+}

@@ -7,6 +7,7 @@ import {
   readSet,
   readSortedSet,
   readStream,
+  readSuggestions,
   readVectorSet,
 } from './collections.js';
 import { readJson } from './json.js';
@@ -32,5 +33,10 @@ export const valueTypes: Readonly<Record<string, ValueType>> = {
     title: 'vector set',
     read: readVectorSet,
     count: { command: 'VCARD', noun: 'element' },
+  },
+  trietype0: {
+    title: 'suggestions',
+    read: readSuggestions,
+    count: { command: 'FT.SUGLEN', noun: 'suggestion' },
   },
 };

@@ -1,0 +1,71 @@
+// How much processor time does FT.SUGGET take, compared with Debian's RediSearch 1.2?
+//
+//   node dist/bench/suggestions.bench.js [--count 1000000] [--port 7400] [--root DIR]
+//
+// It needs `redis-redisearch` and `wordnet-base`, installed or unpacked in the directory `--root`.
+
+import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
+import { wordNet } from './search/corpus.js';
+import { type Command, MeasuredServer } from './search/measured-server.js';
+
+const { values } = parseArgs({
+  options: {
+    count: { type: 'string', default: '1000000' },
+    port: { type: 'string', default: '7400' },
+    root: { type: 'string', default: '' },
+  },
+});
+const [count, port] = [Number(values.count), Number(values.port)];
+const titles = [...new Set(wordNet(values.root).documents.map(([, title]) => title!))];
+const servers = [
+  await MeasuredServer.holt(port, fileURLToPath(new URL('../..', import.meta.url))),
+  await MeasuredServer.rediSearch(port + 100, values.root),
+];
+
+const scrambled = (at: number): number => Math.imul(at + 1, 0x9e3779b1) >>> 0;
+const textAt = (at: number): string =>
+  `${titles[at % titles.length]} ${titles[scrambled(at) % titles.length]}`;
+
+/** The commands before the measured ones warm the server up. */
+async function compare(
+  title: string,
+  from: number,
+  to: number,
+  commandOf: (at: number) => Command,
+): Promise<void> {
+  const times: number[] = [];
+  for (const server of servers) {
+    await server.client.load(0, from, commandOf);
+    const time = await server.processorTime(() => server.client.load(from, to, commandOf));
+    times.push(time / (to - from));
+  }
+  const cells = times.map((time) => `${time.toFixed(1)} µs`).join(' | ');
+  console.log(`| ${title} | ${cells} | ${(times[0]! / times[1]!).toFixed(2)} |`);
+}
+
+console.log('| pipelined | Holt | RediSearch | ratio |\n|---|--:|--:|--:|');
+// The weights follow Zipf's law.
+await compare('`FT.SUGADD`', 0, count, (at) => [
+  'FT.SUGADD',
+  'k',
+  textAt(at),
+  `${Math.ceil(count / (1 + (scrambled(at) % count)))}`,
+]);
+for (const [length, calls, ...options] of [
+  [3, 10_000],
+  [5, 20_000],
+  [10, 20_000],
+  [1, 1000],
+  [0, 200],
+  [3, 500, 'FUZZY'],
+  [6, 1000, 'FUZZY'],
+] as const) {
+  await compare([`a prefix of length ${length}`, ...options].join(', '), calls, 2 * calls, (at) => [
+    'FT.SUGGET',
+    'k',
+    textAt(scrambled(at) % count).slice(0, length),
+    ...options,
+  ]);
+}
+process.exit();
