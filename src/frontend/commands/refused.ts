@@ -15,13 +15,9 @@ const sentences: Readonly<Record<string, string>> = {
 
 export const namesOfRefused: readonly string[] = Object.keys(sentences);
 
-const ofSearch = Object.entries({
-  'Holt has no synonyms': 'syndump synupdate',
-  'Holt does not check spelling': 'dictadd dictdel dictdump spellcheck',
-  'FT.EXPLAIN shows how a query is parsed': 'profile',
-  'documents are hashes or JSON documents, with their own commands': 'add del get mget',
-}).flatMap(([sentence, names]) =>
-  names.split(' ').map((name) => [`ft.${name}`, sentence] as const),
+const ofSearch = ['add', 'del', 'get', 'mget'].map(
+  (name) =>
+    [`ft.${name}`, 'documents are hashes or JSON documents, with their own commands'] as const,
 );
 
 const replies = new Map(

@@ -429,12 +429,13 @@ describe('Server commands', () => {
     const allowed = (...rules: string[]) => [...commandRights.allowedBy(['-@all', ...rules])];
     assert.deepEqual(allowed('+ft.search', '+ft.profile', '+ft.config|get'), [
       'ft.search',
+      'ft.profile',
       'ft.config|get',
     ]);
     const reads = allowed('+@search', '-@write', '-@dangerous', '-ft.sugadd');
     assert.equal(
       reads.join(' ').replaceAll('ft.', ''),
-      'sugget suglen search aggregate hybrid tagvals info _list _definition explain explaincli cursor',
+      'sugget suglen syndump dictdump spellcheck profile search aggregate hybrid tagvals info _list _definition explain explaincli cursor',
     );
   });
 
