@@ -2,6 +2,9 @@
 // and `wordnet-base`, and the ports from PORT on.
 //
 //   node dist/bench/search.bench.js PORT [peer] [million] [vectors] [latency] [other-keys=CHECKOUT]
+//     [text=CHECKOUT] [vocabulary] [cjk]
+//
+// `cjk` needs `manpages-zh` and `manpages-ja`; `cjk=DIR` takes them from another root directory.
 //
 // Times are processor times of the server's threads, unless they are called waits. Queries are sent
 // one at a time. What is compared runs in turn, and a figure is the median.
@@ -9,43 +12,11 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { join, resolve } from 'node:path';
-import { median } from './median.js';
+import { resolve } from 'node:path';
 import { packages, schema, wordNet } from './search/corpus.js';
 import { type Command, type Connection, MeasuredServer } from './search/measured-server.js';
-
-const port = Number(process.argv[2]);
-const checkout = join(import.meta.dirname, '../..');
-const create = ['FT.CREATE', 'index', 'PREFIX', '1', 'doc:', 'SCHEMA'];
-
-function report(title: string, unit: string, value: number, other?: number): void {
-  const ratio = other === undefined ? '' : ` ÷ ${other.toFixed(1)} = ${(value / other).toFixed(2)}`;
-  console.log(`${title}: ${value.toFixed(1)}${ratio} (${unit})`);
-}
-
-/** The medians of two measurements that alternate. */
-async function inTurn(
-  count: number,
-  ...both: (() => Promise<number>)[]
-): Promise<[number, number]> {
-  const all = both.map((): number[] => []);
-  for (let round = 0; round < count; round++) {
-    for (const [at, measure] of both.entries()) all[at]!.push(await measure());
-  }
-  return all.map(median) as [number, number];
-}
-
-async function timeOfEach(server: MeasuredServer, commands: readonly Command[]): Promise<number> {
-  const time = await server.processorTime(async () => {
-    for (const command of commands) await server.client.call(...command);
-  });
-  return time / commands.length;
-}
-
-/** V8 takes some thousand queries to compile their code. */
-async function warmUp({ client }: MeasuredServer, commands: readonly Command[]): Promise<void> {
-  for (let count = 0; count < 5000; count += commands.length) await client.pipeline(commands);
-}
+import { checkout, create, inTurn, port, report, timeOfEach, warmUp } from './search/measuring.js';
+import { cjk, text, vocabulary } from './search/text.js';
 
 /** Milliseconds that a GET of another client waits at most during `work`. */
 async function longestWait(client: Connection, work: Promise<unknown>): Promise<number> {
@@ -255,7 +226,7 @@ async function otherKeys(before: string): Promise<void> {
   for (const server of [holt, earlier]) server.dispose();
 }
 
-const parts = { peer, million, vectors, latency, 'other-keys': otherKeys };
+const parts = { peer, million, vectors, latency, 'other-keys': otherKeys, text, vocabulary, cjk };
 const chosen = process.argv.slice(3).map((part) => part.split('=') as [keyof typeof parts, string]);
 if (!(port > 0) || chosen.length === 0 || !chosen.every(([name]) => name in parts)) {
   console.error(
