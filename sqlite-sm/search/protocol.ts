@@ -89,7 +89,7 @@ export interface CallResult {
 
 export interface IndexLabel {
   readonly id: string;
-  /** @internal Synonyms are only added, so their number tells whether they have changed. */
+  /** @internal Of the query. Synonyms are never removed, so equal counts mean equal words. */
   readonly synonymCount?: number;
   readonly prefixes: readonly Bytes[];
 }

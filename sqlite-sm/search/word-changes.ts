@@ -12,7 +12,7 @@ export type WordChange = { readonly name: string; readonly words: readonly strin
 );
 
 /** The catalog is stored as one text. A single-shard database has its own limits. */
-const sharedLimits = { lists: 1000, words: 200_000, bytes: 4 * 1024 * 1024 };
+const sharedLimits = { lists: 1000, words: 120_000, bytes: 2 * 1024 * 1024 };
 const singleShardLimits = { lists: 100, words: 5000, bytes: 128 * 1024 };
 
 const stepsPerGivenWord = 100;

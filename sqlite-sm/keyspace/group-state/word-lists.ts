@@ -1,5 +1,7 @@
 // The dictionaries of FT.DICTADD and the synonyms of indexes, as the catalog stores them.
 
+import { Buffer } from 'node:buffer';
+
 /** Strings are latin1. Its JSON is in live.db, so the names of its members stay. */
 export interface WordList {
   readonly db: number;
@@ -8,7 +10,7 @@ export interface WordList {
   readonly name: string;
   /** Sorted and distinct. The catalog has no empty list. */
   readonly words: readonly string[];
-  /** Of the words in JSON. */
+  /** Of the words as they are stored, where a byte above ASCII takes two. */
   readonly bytes: number;
 }
 
@@ -34,7 +36,7 @@ export function changedList(list: WordList, given: readonly string[], isAdding: 
     if (isAdding) piece.push(word);
     pieces.push(piece);
     from = isAdding ? at : at + 1;
-    bytes += (isAdding ? 1 : -1) * (JSON.stringify(word).length + 1);
+    bytes += (isAdding ? 1 : -1) * (Buffer.byteLength(JSON.stringify(word)) + 1);
   }
   if (pieces.length === 0) return list;
   return { ...list, words: ([] as string[]).concat(...pieces, list.words.slice(from)), bytes };

@@ -14,12 +14,13 @@ import type { IndexView } from '../matching/visibility.js';
 import type { Indexer } from '../replica/indexer.js';
 import type { Keep } from '../replica/kept-values.js';
 import type { IndexDefinition } from '../schema/definition.js';
+import type { Synonyms } from '../text/synonyms.js';
 
 export type Call = CatalogCall | ContentsCall;
 
 /** What a call can use in a group, besides its index. */
 export interface GroupContext {
-  readonly synonyms: WordList | undefined;
+  readonly synonyms: Synonyms | undefined;
   dictionaryOf(name: Bytes): WordList | undefined;
   readonly monotonicMs: () => number;
 }

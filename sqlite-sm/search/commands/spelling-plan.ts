@@ -18,7 +18,7 @@ import { parseQuery } from '../query/parser.js';
 import { patternBytesMax } from '../query/patterns.js';
 import type { Query, TextTerm } from '../query/syntax.js';
 import type { IndexDefinition } from '../schema/definition.js';
-import { isCjk, isCjkCharacter } from '../text/cjk.js';
+import { hasCjkCharacter, isCjk } from '../text/cjk.js';
 import type { GroupContext, Plan } from './call.js';
 
 export interface SpellingRequest {
@@ -90,7 +90,7 @@ export class SpellingPlan implements Plan {
     const packer = new Packer();
     for (const [word, query] of this.#words) {
       yield;
-      if (this.#isCjk && isCjkCharacter(word)) continue;
+      if (this.#isCjk && hasCjkCharacter(word)) continue;
       if (this.#excluded.some(({ words }) => words[rankOf(words, word)] === word)) continue;
       if ((yield* countOf(view, matchers, query)) > 0) continue;
       if (word.length <= patternBytesMax) yield* this.#correct(view, matchers, word, query);
@@ -113,7 +113,7 @@ export class SpellingPlan implements Plan {
       for (const term of yield* dictionary.select(spaces.word, pattern)) {
         const text = dictionary.terms.at(term);
         const count = yield* countOf(view, [matcher], { ...query, text });
-        const isWord = text !== '' && !(this.#isCjk && isCjkCharacter(text));
+        const isWord = text !== '' && !(this.#isCjk && hasCjkCharacter(text));
         if (count > 0 && isWord) this.#corrections.add(word, text, count);
       }
     }

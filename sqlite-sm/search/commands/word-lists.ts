@@ -29,7 +29,7 @@ export function synonymsCall([, index]: readonly Bytes[]): CatalogCall {
     kind: 'catalog',
     index,
     answer() {
-      return JSON.stringify(this.group!.synonyms?.words ?? []);
+      return JSON.stringify(this.group!.synonyms?.list.words ?? []);
     },
     *merge([part], protocol) {
       const items = wordsOf(part!);

@@ -5,6 +5,7 @@ import { SearchError } from '../base/errors.js';
 import { parseNumber } from '../base/numbers.js';
 import type { IndexDefinition } from '../schema/definition.js';
 import { soundPrefix } from '../text/sounds.js';
+import { Fields } from './fields.js';
 import { nearAtTop, type Proximity } from './proximity.js';
 import type { Scanner } from './scanner.js';
 import type { Query } from './syntax.js';
@@ -55,6 +56,7 @@ export function withAttributes(
   outer: Proximity,
   definition: IndexDefinition,
 ): Query {
+  const hasSounds = Fields.of(definition).allText.phonetic.length > 0;
   let weight: number | undefined;
   let proximity: Proximity | undefined;
   for (const attribute of attributes) {
@@ -67,8 +69,8 @@ export function withAttributes(
     } else if (name === 'inorder') {
       proximity = { slop: (proximity ?? outer).slop, isInOrder: booleanOf(attribute) };
     } else if (name !== 'phonetic') throw new SearchError(`Invalid attribute ${shown(name)}`);
-    else if (!booleanOf(attribute)) query = withoutSounds(query);
-    else if (!definition.fields.some((field) => 'phonetic' in field)) {
+    else if (!booleanOf(attribute)) query = hasSounds ? withoutSounds(query) : query;
+    else if (!hasSounds) {
       throw new SearchError('$phonetic needs a field with PHONETIC');
     }
   }
@@ -76,7 +78,17 @@ export function withAttributes(
   return weight === undefined ? part : { kind: 'weighted', weight, part };
 }
 
+/** Results of `withoutSounds`, so that repeated and nested attributes copy nothing again. */
+const soundless = new WeakSet<Query>();
+
 function withoutSounds(query: Query): Query {
+  if (soundless.has(query)) return query;
+  const copy = copyWithoutSounds(query);
+  if (copy !== query) soundless.add(copy);
+  return copy;
+}
+
+function copyWithoutSounds(query: Query): Query {
   const isKept = (part: Query): boolean =>
     part.kind !== 'stem' || !(part.text as Bytes).startsWith(soundPrefix);
   if (query.kind === 'near')

@@ -7,3 +7,8 @@ export const none: Query = { kind: 'none' };
 export function combined(kind: 'and' | 'or', parts: readonly Query[]): Query | undefined {
   return parts.length > 1 ? { kind, parts } : parts[0];
 }
+
+/** What the query has, or one of the others that it stands for. */
+export function expanded(parts: readonly Query[]): Query {
+  return parts.length > 1 ? { kind: 'or', parts, isExpansion: true } : parts[0]!;
+}

@@ -1,9 +1,9 @@
 // The options that FT.SEARCH, FT.AGGREGATE and FT.EXPLAIN have in common.
 
-import type { WordList } from '../../keyspace/group-state/word-lists.js';
 import { type Arguments, badArguments } from '../base/arguments.js';
 import { type Bytes, shown } from '../base/bytes.js';
 import { SearchError, unsupported } from '../base/errors.js';
+import type { Synonyms } from '../text/synonyms.js';
 import type { ParsedQuery } from './syntax.js';
 
 export const scorers = [
@@ -38,7 +38,7 @@ export interface QueryOptions {
   /** Undefined: that of the server. */
   timeoutMs: number | undefined;
   /** These two are from `prepareQueries`. */
-  synonyms?: WordList | undefined;
+  synonyms?: Synonyms | undefined;
   prepared?: { readonly text: Bytes; readonly query: ParsedQuery }[];
 }
 

@@ -35,7 +35,7 @@ export function nearEverywhere(
     case 'and':
       return nearAtTop({ kind: 'and', parts: operands(query).map(inner) }, proximity, definition);
     case 'or':
-      return { kind: 'or', parts: query.parts.map(inner) };
+      return query.isExpansion ? query : { kind: 'or', parts: query.parts.map(inner) };
     case 'not':
     case 'optional':
     case 'weighted':
@@ -58,7 +58,9 @@ export function nearAtTop(query: Query, proximity: Proximity, definition: IndexD
   if (words.length < 2) return query;
   const { slop = Number.POSITIVE_INFINITY, isInOrder } = proximity;
   const parts = words.map((word) => alternatives(word));
-  const found = near(parts, slop, isInOrder, definition);
+  // The first character of a bigram is not a gap.
+  const bigrams = parts.filter(([first], at) => at > 0 && first?.kind === 'stem');
+  const found = near(parts, slop + bigrams.length, isInOrder, definition);
   return others.length === 0 ? found : { kind: 'and', parts: [found, ...others] };
 }
 
@@ -90,10 +92,15 @@ function hasPositions(query: Query): boolean {
   }
 }
 
-function alternatives(query: Query, found: TextTerm[] = []): TextTerm[] {
-  if (query.kind === 'or') for (const part of query.parts) alternatives(part, found);
-  else if ((query.kind === 'word' || query.kind === 'stem') && query.text !== '') found.push(query);
-  else if (query.kind !== 'none') {
+/** `isAdded`: an expansion, such as a synonym, which is left out if it has several words. */
+function alternatives(query: Query, found: TextTerm[] = [], isAdded = false): TextTerm[] {
+  if (query.kind === 'or') {
+    for (const [at, part] of query.parts.entries()) {
+      alternatives(part, found, isAdded || (at > 0 && query.isExpansion));
+    }
+  } else if ((query.kind === 'word' || query.kind === 'stem') && query.text !== '')
+    found.push(query);
+  else if (query.kind !== 'none' && !isAdded) {
     throw unsupported('SLOP or INORDER around anything but words and unions of words');
   }
   return found;

@@ -24,7 +24,8 @@ export interface Nearest {
 
 export type Query =
   | { readonly kind: 'all' | 'none' }
-  | { readonly kind: 'and' | 'or'; readonly parts: readonly Query[] }
+  /** `isExpansion`: the query has only the first of these alternatives. */
+  | { readonly kind: 'and' | 'or'; readonly parts: readonly Query[]; readonly isExpansion?: true }
   /** An optional part matches every document, and adds to the score where `part` matches. */
   | { readonly kind: 'not' | 'optional'; readonly part: Query }
   | { readonly kind: 'weighted'; readonly weight: number; readonly part: Query }

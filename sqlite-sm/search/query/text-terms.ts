@@ -4,10 +4,10 @@ import type { Work } from '../../base/work.js';
 import type { Bytes } from '../base/bytes.js';
 import { unsupported } from '../base/errors.js';
 import type { IndexDefinition } from '../schema/definition.js';
-import { isWordByte, normalWord } from '../text/words.js';
+import { isWordByte } from '../text/words.js';
 import { emptyNotIndexed, type Scope } from './fields.js';
 import { FuzzyPattern, fuzzyDistanceMax } from './fuzzy.js';
-import { combined, none } from './nodes.js';
+import { combined, expanded, none } from './nodes.js';
 import type { QueryOptions } from './options.js';
 import { affixPattern, wildcardPattern } from './patterns.js';
 import { near } from './proximity.js';
@@ -18,6 +18,14 @@ import { WordExpander } from './word-expander.js';
 /** As in Redis, a number is one word with its sign and its point: `-20` is no negation. */
 const number = /-?\d+(?:\.\d+)?(?:[eE]-?\d+)?/y;
 const quotedWildcard = /^w'.*'$/s;
+
+interface UnquotedWord {
+  readonly text: Bytes;
+  readonly isParameter: boolean;
+  /** A `*` stands there. */
+  readonly isOpenAtStart: boolean;
+  readonly isOpenAtEnd: boolean;
+}
 
 export class TextTerms {
   readonly #scanner: Scanner;
@@ -50,8 +58,21 @@ export class TextTerms {
       return yield* this.#wildcard(scanner.wildcard(), scope);
     const isOpenAtStart = scanner.acceptHere('*');
     const isParameter = scanner.current === '$';
-    const pieces = yield* this.#expander.piecesOf(this.#word());
-    const isOpenAtEnd = scanner.acceptHere('*');
+    const word = {
+      text: this.#word(),
+      isParameter,
+      isOpenAtStart,
+      isOpenAtEnd: scanner.acceptHere('*'),
+    };
+    const own = yield* this.#unquoted(this.#expander, word, scope);
+    const other = this.#expander.otherFor(word.text);
+    if (own === undefined || other === undefined) return own;
+    return expanded([own, (yield* this.#unquoted(other, word, scope)) ?? none]);
+  }
+
+  *#unquoted(expander: WordExpander, word: UnquotedWord, scope: Scope): Work<Query | undefined> {
+    const { isParameter, isOpenAtStart, isOpenAtEnd } = word;
+    const pieces = yield* expander.piecesOf(word.text);
     const parts: Query[] = [];
     for (const piece of pieces) {
       const { text, isCjk } = piece;
@@ -61,8 +82,8 @@ export class TextTerms {
       if ((isSuffix || isPrefix) && !isCjk) {
         parts.push(this.#pattern(affixPattern(text, isSuffix, isPrefix), scope));
       } else if (text === '') parts.push(emptyValue(scope));
-      else if (isParameter || !this.#expander.stopWords.has(text)) {
-        parts.push(yield* this.#expander.expand(piece, scope));
+      else if (isParameter || !expander.stopWords.has(text)) {
+        parts.push(yield* expander.expand(piece, scope));
       }
       if (pieces.length > 1) yield;
     }
@@ -91,7 +112,9 @@ export class TextTerms {
     const contents = scanner.wholeParameter(raw) ?? raw;
     if (contents === '') return emptyValue(scope);
     const phrase = yield* this.#expander.phrase(contents, scope);
-    return phrase.kind === 'near' ? near(phrase.parts, 0, true, this.#definition) : phrase;
+    const own = phrase.kind === 'near' ? near(phrase.parts, 0, true, this.#definition) : phrase;
+    const other = this.#expander.otherFor(contents);
+    return other ? expanded([own, yield* other.phrase(contents, scope)]) : own;
   }
 
   *#fuzzy(scope: Scope): Work<Query> {
@@ -110,10 +133,10 @@ export class TextTerms {
   }
 
   *#patternText(text: Bytes): Work<Bytes> {
-    if ((yield* this.#expander.piecesOf(text)).some(({ isCjk }) => isCjk)) {
+    if (this.#expander.splits(text)) {
       throw unsupported('A fuzzy word or wildcard with Chinese, Japanese or Korean characters');
     }
-    return normalWord(text);
+    return (yield* this.#expander.piecesOf(text)).map((piece) => piece.text).join('');
   }
 
   #pattern(pattern: Pattern, scope: Scope): Query {

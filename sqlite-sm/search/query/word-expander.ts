@@ -4,14 +4,15 @@ import type { Work } from '../../base/work.js';
 import { type Bytes, isAscii, shown } from '../base/bytes.js';
 import { SearchError, unsupported } from '../base/errors.js';
 import type { IndexDefinition } from '../schema/definition.js';
-import { isCjk } from '../text/cjk.js';
+import { hasCjkCharacter, isCjk } from '../text/cjk.js';
 import { soundOf } from '../text/sounds.js';
 import { hasSlowStemmer, isLanguage, queryStemOf } from '../text/stems.js';
 import { stopWordsOf } from '../text/stop-words.js';
 import { synonymsOf } from '../text/synonyms.js';
+import { cut } from '../text/utf8.js';
 import { normalWord, Words } from '../text/words.js';
 import type { Scope } from './fields.js';
-import { combined, none } from './nodes.js';
+import { expanded, none } from './nodes.js';
 import type { QueryOptions } from './options.js';
 import { itemCountMax, type Scanner } from './scanner.js';
 import type { Query, TextTerm } from './syntax.js';
@@ -25,6 +26,8 @@ export interface Piece {
 /** Words that are stemmed. The stemmer for English is much faster than the others. */
 const englishWordCountMax = 4096;
 const otherWordCountMax = 512;
+/** More characters would exceed the limit of terms, and a longer word is cut anyway. */
+const dividedBytesMax = 64 * 1024;
 const noStopWords: ReadonlySet<Bytes> = new Set();
 /** Of the last phrase, for the next one. Each needs its own while it is paused. */
 let spareWords: Words | undefined;
@@ -48,11 +51,26 @@ export class WordExpander {
     this.stopWords = options.keepsStopWords ? noStopWords : stopWordsOf(definition);
   }
 
+  /** Whether this language cuts the text into characters. */
+  splits(text: Bytes): boolean {
+    return isCjk(this.#language) && hasCjkCharacter(text);
+  }
+
+  /** With LANGUAGE_FIELD, some documents may have cut the text as this other expander does. */
+  otherFor(text: Bytes): WordExpander | undefined {
+    const { languageField, lacksExtensions } = this.#definition;
+    if (languageField === undefined || lacksExtensions || isCjk(this.#language)) return undefined;
+    if (!hasCjkCharacter(text)) return undefined;
+    const options = { ...this.#options, language: 'chinese' };
+    return new WordExpander(this.#scanner, this.#definition, options);
+  }
+
   /** Divides what the syntax takes for one word. It has no escapes any more. */
   *piecesOf(text: Bytes): Work<Piece[]> {
     if (!isCjk(this.#language) || isAscii(text)) return [{ text: normalWord(text), isCjk: false }];
     const pieces: Piece[] = [];
-    yield* this.#visitWords(text, ({ word, bigram, isCharacter }) => {
+    const escaped = cut(text, dividedBytesMax).replace(/[^\w\x80-\xff]/g, '\\$&');
+    yield* this.#visitWords(escaped, ({ word, bigram, isCharacter }) => {
       if (bigram !== '') pieces.at(-1)!.text += word;
       else pieces.push({ text: word, isCjk: isCharacter });
     });
@@ -74,12 +92,17 @@ export class WordExpander {
     const parts = isPhrase || !uses('SBSTEM') ? [exact] : [exact, ...this.#stemsOf(text, scope)];
     const sound = phonetic.length > 0 && uses('PHONETIC') ? soundOf(text) : undefined;
     if (sound !== undefined) parts.push({ kind: 'stem', text: sound, fields: phonetic });
-    for (const synonym of synonyms ? yield* synonymsOf(synonyms, text, itemCountMax) : []) {
+    if (!synonyms) return expanded(parts);
+    for (const synonym of yield* synonymsOf(synonyms.list, text, itemCountMax)) {
       this.#scanner.countItem();
-      parts.push(yield* this.phrase(synonym, scope));
+      synonyms.usedCount++;
+      const isWord = !synonym.includes(' ') && !this.splits(synonym);
+      parts.push(
+        isWord ? { kind: 'word', text: synonym, fields } : yield* this.phrase(synonym, scope),
+      );
       yield;
     }
-    return combined('or', parts)!;
+    return expanded(parts);
   }
 
   /** The words that have its stem, and its stem as a word. */

@@ -12,7 +12,6 @@ import { type Features, featuresAt } from '../../base/versions.js';
 import type { Work } from '../../base/work.js';
 import { coversPrefixes } from '../../keyspace/command-api/permissions.js';
 import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
-import type { WordList } from '../../keyspace/group-state/word-lists.js';
 import { SearchError } from '../base/errors.js';
 import { Signal, type Task } from '../base/scheduler.js';
 import type { Call, Plan } from '../commands/call.js';
@@ -202,7 +201,8 @@ export class GroupQuery {
     const { host, indexes, monotonicMs } = this.#environment;
     const catalog = host.keyspace.indexes;
     const entry = call.index === undefined ? undefined : catalog.find(db, call.index);
-    const synonyms = entry && catalog.findList(db, 'synonyms', entry.name);
+    const list = entry && catalog.findList(db, 'synonyms', entry.name);
+    const synonyms = list && { list, usedCount: 0 };
     const dictionaryOf = (name: string) => catalog.findList(db, 'dictionary', name);
     call.group = { synonyms, dictionaryOf, monotonicMs };
     if (call.kind === 'catalog' && call.index === undefined) {
@@ -213,12 +213,13 @@ export class GroupQuery {
       const missing = call.kind === 'contents' ? call.missing : undefined;
       return { label: '', reply: errorReply(missing ?? unknownIndex) };
     }
-    const label = labelOf(entry, indexer, synonyms);
+    let label = labelOf(entry, indexer);
     if (readable !== undefined && !coversPrefixes(readable, indexer.definition.prefixes)) {
       return { label, reply: noPermission };
     }
     try {
       if (call.prepare) yield* call.prepare(indexer.definition, this.#coordinator);
+      if (synonyms) label = labelOf(entry, indexer, synonyms.usedCount);
       if (call.kind === 'catalog') return { label, reply: call.answer([entry]) };
       if (indexer.failure !== undefined)
         throw new SearchError(`The index has failed: ${indexer.failure}`);
@@ -322,9 +323,9 @@ const tooMuch = errorReply(
 
 const labels = new WeakMap<Indexer, string>();
 
-function labelOf({ id }: CatalogEntry, indexer: Indexer, synonyms: WordList | undefined): string {
+function labelOf({ id }: CatalogEntry, indexer: Indexer, synonymCount = 0): string {
   const label: IndexLabel = { id, prefixes: indexer.definition.prefixes };
-  if (synonyms) return JSON.stringify({ ...label, synonymCount: synonyms.words.length });
+  if (synonymCount > 0) return JSON.stringify({ ...label, synonymCount });
   if (!labels.has(indexer)) labels.set(indexer, JSON.stringify(label));
   return labels.get(indexer)!;
 }

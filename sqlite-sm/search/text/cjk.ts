@@ -54,7 +54,9 @@ export function classAt(text: Bytes, start: number): number {
   return otherCharacter;
 }
 
-/** For a word of a text in these languages. */
-export function isCjkCharacter(word: Bytes): boolean {
-  return word.charCodeAt(0) >= cjkByteMin && classAt(word, 0) === cjkCharacter;
+export function hasCjkCharacter(text: Bytes): boolean {
+  for (let at = 0; at < text.length; at++) {
+    if (text.charCodeAt(at) >= cjkByteMin && classAt(text, at) === cjkCharacter) return true;
+  }
+  return false;
 }

@@ -4,6 +4,13 @@ import type { Work } from '../../base/work.js';
 import { rankOf, type WordList } from '../../keyspace/group-state/word-lists.js';
 import type { Bytes } from '../base/bytes.js';
 
+/** The synonyms of an index, for one query. */
+export interface Synonyms {
+  readonly list: WordList;
+  /** How many were added to the query. */
+  usedCount: number;
+}
+
 /** The item of a `WordList` which says that the word, which has no newline, is in the group. */
 export function membership(word: Bytes, group: Bytes): Bytes {
   return `${word}\n${group}`;

@@ -40,10 +40,19 @@ describe('Languages', () => {
       a: 'Ｌｉｎｕｘカーネルの設\n定',
       b: '設定：linux のカーネル',
     });
-    for (const query of ['Linuxカーネル', '設定　ＬＩＮ*', '%linus%'])
+    for (const query of ['Linuxカーネル', '設定　ＬＩＮ*', '%ｌinus%'])
       assert.equal(found(harness, query), 'a b');
     assert.equal(found(harness, '"linux カーネル"'), 'a');
     assert.match(found(harness, '%カーネル%'), /^-A fuzzy word .* is not supported/);
+  });
+
+  it('keep escapes and positions beside Chinese words', () => {
+    const harness = indexed('LANGUAGE chinese SCHEMA t TEXT', {
+      a: 'e\\-mail系统',
+      b: 'e\\-mail的系统',
+    });
+    assert.equal(found(harness, 'e\\-mail系统'), 'a b');
+    assert.equal(found(harness, 'e\\-mail系统', 'SLOP 0'), 'a');
   });
 
   it('index a megabyte without a space [slow]', () => {
@@ -60,6 +69,8 @@ describe('Languages', () => {
     assert.match(found(harness, '编程', 'LANGUAGE chinese'), /^-No such language/);
     harness.raiseVersion();
     assert.equal(found(harness, '编程', 'LANGUAGE chinese'), 'a b');
+    for (const query of ['我喜欢编程', '我喜*', '"我喜欢编程"'])
+      assert.equal(found(harness, query), 'a b');
   });
 
   for (const [language, text, query] of [

@@ -43,6 +43,12 @@ describe('Synonyms, dictionaries and spelling', () => {
     assert.deepEqual(harness.query('FT.SYNDUMP', 'i'), dump);
   });
 
+  it('take punctuation literally, and leave phrases out under SLOP', () => {
+    const harness = store(filled(), { e: 'c\\+\\+ book', f: 'c book' });
+    addSynonyms(harness, '1', ['cpp', 'c++', 'c plus plus']);
+    for (const options of ['', 'SLOP 0']) assert.equal(found(harness, 'cpp book', options), 'e');
+  });
+
   it('stay with an altered index, and go with a dropped one', () => {
     const harness = filled();
     addSynonyms(harness, '1', ['boy', 'child']);
