@@ -34,9 +34,13 @@ export type { AppliedBulkChange, BulkChange } from './keyspace/bulk-change.js';
 export { usablePrefixes } from './keyspace/command-api/permissions.js';
 export { parseSignedCursor } from './keyspace/command-api/scan-options.js';
 export type { Feed, FeedDefinition } from './keyspace/group-state/feed-catalog.js';
-export { applyVersionOfItems } from './keyspace/group-state/index-catalog.js';
+export {
+  applyVersionOfItems,
+  type CatalogItem,
+  isShared,
+} from './keyspace/group-state/index-catalog.js';
 export { leftOutReply } from './keyspace/group-state/left-out.js';
-export { readSnapshotFeeds } from './keyspace/group-state/snapshot-state.js';
+export { readSnapshotCatalog, readSnapshotFeeds } from './keyspace/group-state/snapshot-state.js';
 export { readHold } from './keyspace/group-state/two-phase-records.js';
 export type { QuickSample } from './machine/audit/state-samples.js';
 export { convertToSnapshot } from './machine/inspect.js';
@@ -54,7 +58,7 @@ export type { WriteLimit } from './search/replica/write-pace.js';
 export { needsExtensions } from './search/schema/definition.js';
 export { argumentsOfDefinition } from './search/schema/from-definition.js';
 export { lowerCase as lowerCaseOfBytes } from './search/text/case.js';
-export { membership } from './search/text/synonyms.js';
+export { membership, readMembership } from './search/text/synonyms.js';
 export type { WordChange } from './search/word-changes.js';
 export { deferExpiryArgs, takeValuesArgs } from './sharding/moves/commands.js';
 export { crossGroupArgumentsMax, crossGroupKeysMax } from './sharding/two-phase-commit/limits.js';

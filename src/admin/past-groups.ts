@@ -4,9 +4,9 @@ import fs from 'node:fs';
 import { join, resolve, sep } from 'node:path';
 import {
   rangesOf,
+  readSnapshotCatalog,
   readSnapshotCommits,
   readSnapshotFeeds,
-  readSnapshotIndexes,
   slotCount,
   slotsIn,
 } from '../../sqlite-sm/internal.js';
@@ -139,7 +139,7 @@ async function withEqualIndexes(
 ): Promise<PastGroup[]> {
   const commands = equalIndexes(
     groups.map(({ at, files }, position) => {
-      return { group: sources[position]!.group, at, indexes: readSnapshotIndexes(files) };
+      return { group: sources[position]!.group, at, catalog: readSnapshotCatalog(files) };
     }),
   );
   const changed = await changeGroups(sources, groups, commands, scratch);

@@ -195,11 +195,28 @@ describe('The console', () => {
     await sees(/syntax/i, page.getByRole('alert'));
     await enter('Query', 'machine @year:[1800 1950]');
     await sees(/2 hits in [\d.]+ ms.*The Time Machine.*Plan.*INTERSECT/s);
+    const marks = () => region('Query').locator('mark').allTextContents();
+    assert.deepEqual(await marks(), ['Machine', 'Machine']);
     await picture('indexes');
     await run('FT.CREATE carts ON JSON PREFIX 1 cart: SCHEMA $.items[*] AS item TAG');
     await page.reload();
     await follow('carts');
     await sees(/Score\s+item\s+cart:17\s+[\d.]+\s+book:1/);
+
+    const [text, long] = [`<b>old</b> café ${markup}`, `café ${'x'.repeat(300)} café`];
+    await run(['HSET', 'note:1', 'text', text, 'long', long]);
+    for (const option of ['NOFREQS', 'NOHL', 'NOOFFSETS']) {
+      await run(`FT.CREATE ${option} PREFIX 1 note: ${option} SCHEMA text TEXT long TEXT`);
+      await page.reload();
+      await follow(option);
+      await sees(/note:1/, region('Query'));
+      await enter('Query', 'café');
+      await sees(/"<b>old<\/b> café <img.*31m"\s+café x{294}….*Plan.*café/s);
+      assert.deepEqual(await marks(), option === 'NOFREQS' ? ['café', 'café'] : []);
+      assert.equal(await region('Query').locator('td b, img').count(), 0);
+      await run(`FT.DROPINDEX ${option}`);
+    }
+    await run('DEL note:1');
   });
 
   it('pages through keys and collections without losing an element', async () => {

@@ -34,10 +34,10 @@ describe('Search indexes on their way from and to Redis', () => {
     const checked = await moving.run(`import ${url} --check`, 1, /would leave out the index "sha/);
     assert.match(checked, /^note: .*aliases/m);
     const output = await moving.run(`import ${url}`, 1, shapesLeftOut);
-    assert.match(output, /synonyms of the index "idx".*created 1 indexes\n.*aliases/s);
+    assert.match(output, /created 1 indexes\n.*aliases/s);
     await finds('@t:{red}', 3);
+    await moving.replies('FT.SYNDUMP idx', synonyms);
 
-    synonyms.length = 0;
     indexes.set('idx', tagsAndNumbers).delete('shapes');
     await moving.run(`import ${url}`, 0, /created 0 indexes\nleft 1 indexes as they are/);
     await moving.holt.call(...'FT.CREATE own SCHEMA t TAG'.split(' '));
@@ -105,6 +105,45 @@ describe('Search indexes on their way from and to Redis', () => {
     assert.deepEqual(await moving.holt.call('FT._LIST'), ['idx', 'last']);
     assert.equal(await importer.exited, 0);
     assert.doesNotMatch(importer.output, /again|stopped/);
+  });
+
+  it('bring their synonyms, and the dictionaries that the stream names [slow]', async () => {
+    const source = await searchSource(moving, ['FT.SYNUPDATE', 'FT.DICTADD']);
+    const { redis, url, indexes, synonyms, dictionaries } = source;
+    const setSynonyms = (...dump: unknown[]) => {
+      synonyms.splice(0, synonyms.length, ...dump);
+      return redis.call('FT.SYNUPDATE', 'idx', '1');
+    };
+    const setDictionary = (dump: unknown) => {
+      dictionaries.set('d', dump);
+      return redis.call('FT.DICTADD', 'd', 'term');
+    };
+    await redis.pipeline(documents);
+    indexes.set('idx', infoOf('d:', 't TEXT WEIGHT 1'));
+    await setSynonyms('red', ['1'], 'Écarlate', ['1']);
+    const importer = await moving.importer(url).prints(/^following/m);
+    await finds('écarlate', 3);
+    await setSynonyms(...synonyms, 'ruby', ['1', '2']);
+    await finds('ruby', 3);
+    assert.doesNotMatch(importer.output, /replaced/);
+
+    for (const terms of [
+      ['a', 'b'],
+      ['b', 'c'],
+    ]) {
+      await setDictionary(terms);
+      await moving.replies('FT.DICTDUMP d', terms);
+    }
+    await setDictionary({ err: 'NOPERM no right' });
+    await importer.prints(/left out changes of the dictionary "d": NOPERM/);
+    await moving.replies('FT.DICTDUMP d', ['b', 'c']);
+    await setDictionary(['x'.repeat(300)]);
+    await importer.prints(/left out changes of the dictionary "d": A term/);
+
+    await setSynonyms('x'.repeat(300), ['2'], 'red', ['1']);
+    await importer.prints(/replaced the index.*left out synonyms of the index "idx".*A term/s);
+    await moving.replies('FT.SYNDUMP idx', ['red', ['1']]);
+    await moving.run(`cutover ${url}`, 1, /missing synonyms: index "idx"/);
   });
 
   it('are copied again when a drop has deleted documents [slow]', async () => {

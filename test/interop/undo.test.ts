@@ -299,6 +299,38 @@ describe('holt undo', () => {
     assert.deepEqual(await callAll(['a', 'b'].map((key) => ['FCALL', 'g', '1', key])), [1, 1]);
   });
 
+  it('restores synonyms and dictionaries, and keeps later synonyms [slow]', async () => {
+    const vector = 'v VECTOR SVS-VAMANA 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2';
+    await call('SELECT 2', `FT.CREATE i SCHEMA a TEXT PHONETIC dm:en ${vector}`);
+    await call('FT.SYNUPDATE i 1 vélo bike', 'FT.SYNUPDATE i 2 vélo skipinitialscan');
+    const terms = Array.from({ length: 10_000 }, (_, at) => `w${at}`);
+    await call(`FT.DICTADD d ${terms.join(' ')}`, 'FT.DICTADD d é', 'FT.DICTADD e a');
+    const reads = ['FT._DEFINITION i', 'FT.SYNDUMP i', 'FT.DICTDUMP d', 'FT.DICTDUMP e'];
+    const state = () => Promise.all(reads.map((line) => call(line)));
+    const [before, past] = [await state(), await takePast()];
+    await call('FLUSHALL');
+    assert.deepEqual(await undo(past, { match: ['i'] }), ['restored 1 index, 1 synonym list']);
+    assert.deepEqual(await undo(past), ['restored 2 dictionaries']);
+    assert.deepEqual(await state(), before);
+
+    await call('FT.SYNUPDATE i 3 car auto');
+    const later = await state();
+    await call('FT.ALTER i SCHEMA ADD b TAG', 'FT.DICTDEL e a');
+    await call('FT.DICTDEL d é', 'FT.DICTADD d new');
+    assert.deepEqual(await undo(past), ['restored 1 dictionary']);
+    assert.deepEqual(await undo(past, everything), ['replaced 1 index, 1 dictionary']);
+    assert.deepEqual(await state(), later);
+
+    await call('FT.ALTER i SCHEMA ADD b TAG');
+    const intercept: Intercept = async (commands, send) =>
+      String(commands[1]?.[0]) === 'FT.SYNUPDATE' ? client.pipeline([['PING'], ['GET']]) : send();
+    assert.match(String(await undo(past, everything, { intercept })), /left out 1 synonym list/);
+
+    await call('FT.DROPINDEX i', 'FT.CREATE other SCHEMA a TEXT', 'FT.ALIASADD i other');
+    assert.match(String(await undo(past)), /synonym list "i".*its index does not exist/);
+    assert.deepEqual(await call('FT.SYNDUMP other'), []);
+  });
+
   it('skips the keys that a client writes after the comparison', async () => {
     await call('MSET missing old changed old timed old gone old calm old', 'SADD set old');
     await call('XADD stream 1-1 a 1', 'XGROUP CREATE stream group 0', `SET staged ${large}`);

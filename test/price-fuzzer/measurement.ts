@@ -39,3 +39,15 @@ export function argumentsOf(words: Words): Buffer[] {
   const all = words[0] === 'LOOP' ? ['EVAL', loop, '0', ...words.slice(1)] : words;
   return all.map((word) => Buffer.from(word, 'latin1'));
 }
+
+const writtenBytesMax = 2 * 1024 * 1024;
+const callsMax = 2000;
+
+/** The calls of a LOOP, without a script. */
+export function unrolled(write: Words): string[][] {
+  if (write[0] !== 'LOOP') return [[...write]];
+  const fitting = Math.ceil(writtenBytesMax / write.join().length);
+  return Array.from({ length: Math.min(Number(write[1]), fitting, callsMax) }, (_, at) =>
+    write.slice(2).map((word) => word.replaceAll('%i', `${at + 1}`)),
+  );
+}

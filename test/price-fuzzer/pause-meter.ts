@@ -3,6 +3,7 @@
 
 import { isErrorReply, type Reply } from '../../resp/index.js';
 import {
+  applyVersionMax,
   packSearchRequest,
   parseCall,
   readQueryAnswer,
@@ -11,14 +12,13 @@ import {
 import { removeDirectories } from '../sqlite-sm/machine-fixture.js';
 import { EngineHarness } from '../sqlite-sm/search/engine-fixture.js';
 import { definitionOf } from '../sqlite-sm/search/query-fixture.js';
-import { argumentsOf, type Measurement, startStopwatch } from './measurement.js';
+import { argumentsOf, type Measurement, startStopwatch, unrolled } from './measurement.js';
 import type { Input, Words } from './targets.js';
+import { wordChangeOf } from './word-changes.js';
 
 const stepMsMax = 50;
 /** Work that pauses often enough may be long. It is abandoned after this time. */
 const totalMsMax = 150;
-const writtenBytesMax = 2 * 1024 * 1024;
-const documentsMax = 2000;
 
 class Steps {
   longestMs = 0;
@@ -42,7 +42,8 @@ class Steps {
 }
 
 export function measurePauses({ commands }: Input): Measurement {
-  const [create, write, query] = commands as [Words, Words, Words?];
+  const [create, write, ...wordChanges] = commands as [Words, Words, ...Words[]];
+  const query = wordChanges.pop();
   const harness = new EngineHarness({ monotonicMs: () => performance.now() });
   const indexing = new Steps();
   const measured = query === undefined ? indexing : new Steps();
@@ -54,6 +55,7 @@ export function measurePauses({ commands }: Input): Measurement {
       harness.change({ kind: 'create', id: 'i', name: 'i', definition }),
     );
     harness.runBatch(unrolled(write));
+    for (const words of wordChanges.flatMap(unrolled)) harness.run(...wordChangeOf(words)!);
     ask(harness, ['FT.SEARCH', 'i', '*', 'LIMIT', '0', '0'], indexing);
     if (query !== undefined && !indexing.isOver) ask(harness, query, measured);
   } catch (error) {
@@ -68,20 +70,19 @@ export function measurePauses({ commands }: Input): Measurement {
   return { ratio: longestMs / stepMsMax, detail };
 }
 
-function unrolled(write: Words): string[][] {
-  if (write[0] !== 'LOOP') return [[...write]];
-  const fitting = Math.ceil(writtenBytesMax / write.join().length);
-  return Array.from({ length: Math.min(Number(write[1]), fitting, documentsMax) }, (_, at) =>
-    write.slice(2).map((word) => word.replaceAll('%i', `${at + 1}`)),
-  );
-}
-
 /** Does what a coordinator with one group does. */
 function ask(harness: EngineHarness, words: Words, steps: Steps): void {
   const args = argumentsOf(words);
   const call = steps.run('parsing', () => parseCall(args, 1));
   const calls = [{ db: 0, argumentCount: args.length, isAlone: true }];
-  const request = { kind: 'query', token: '1', timeoutMs: 600_000, dialect: 1, calls } as const;
+  const request = {
+    kind: 'query',
+    token: '1',
+    timeoutMs: 600_000,
+    dialect: 1,
+    applyVersionMax,
+    calls,
+  } as const;
   let answer: Reply | undefined;
   steps.run('starting', () =>
     harness.engine.serve(packSearchRequest(request, args), 0, { isClosed: false }, (given) => {

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { SeededRandom } from '../sqlite-sm/machine-fixture.js';
 import { Grammar } from './grammar.js';
+import { measurePauses } from './pause-meter.js';
 import { Population } from './population.js';
+import { measurePrice } from './price-meter.js';
 import { Runner } from './runner.js';
 import { readGrammars, targets } from './targets.js';
 
@@ -20,6 +22,21 @@ describe('The fuzzer of prices', () => {
       }
       assert(improvements > population.kept.size, target.name);
     }
+  });
+
+  it('applies synonyms and dictionaries before it measures [slow]', () => {
+    const inputOf = (name: string, text: string) =>
+      targets.find((each) => each.name === name)!.inputOf(text);
+    const price = (count: number) =>
+      measurePrice(inputOf('word-lists', `LOOP ${count} FT.DICTADD d%i a ; FT.SYNUPDATE i g a`));
+    assert.match(price(1000).detail, /at most 1000 dictionaries/);
+    assert.match(price(1).detail, /for a price of [\d.]+ ms$/);
+    const text =
+      'FT.CREATE i SCHEMA t TEXT ; HSET d t word ; FT.DICTADD d ward ; FT.SPELLCHECK i wurd';
+    const check = (name: string) =>
+      measurePauses(inputOf('spelling', `${text} TERMS INCLUDE ${name}`));
+    assert.match(check('d').detail, /while \w*$/);
+    assert.match(check('other').detail, /, .*dict/i);
   });
 
   it('reports an input that hangs, and measures the next ones [slow]', async () => {

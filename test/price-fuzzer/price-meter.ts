@@ -9,6 +9,7 @@ import { applyVersionMax } from '../../sqlite-sm/base/versions.js';
 import { CommandTable } from '../../sqlite-sm/keyspace/command-api/table.js';
 import type { Keyspace } from '../../sqlite-sm/keyspace/keyspace.js';
 import { ScriptRunner } from '../../sqlite-sm/scripts/script-runner.js';
+import { searchLinkCommands } from '../../sqlite-sm/search/log-commands.js';
 import { makeKeyspace } from '../sqlite-sm/keyspace-fixture.js';
 import { toBuffer } from '../sqlite-sm/machine-fixture.js';
 import { argumentsOf, type Measurement, startStopwatch } from './measurement.js';
@@ -25,7 +26,7 @@ const [madeAtMs, nowMs] = [1_000_000, 2_000_000];
 /** Undone changes stay in the log of the next write-back, which never comes. */
 const usesMax = 100;
 
-const table = new CommandTable(dataCommands);
+const table = new CommandTable([...dataCommands, ...searchLinkCommands]);
 const prepared = new Map<string | undefined, { keyspace: Keyspace; uses: number }>();
 
 export function measurePrice({ shape, commands, budgetShare = 1 }: Input): Measurement {

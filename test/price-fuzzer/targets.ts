@@ -2,9 +2,12 @@
 
 import { Buffer } from 'node:buffer';
 import fs from 'node:fs';
+import { argsOfChange } from '../../sqlite-sm/internal.js';
 import { commandsFor } from '../price-audit/audit.js';
 import { extents, fill, formsOf } from '../price-audit/forms.js';
 import { samplesOfTypes } from '../sqlite-sm/types/samples.js';
+import { unrolled } from './measurement.js';
+import { wordChangeOf } from './word-changes.js';
 
 /** Each character is a byte. */
 export type Words = readonly string[];
@@ -40,10 +43,14 @@ export const targets: readonly Target[] = [
   { name: 'paths', classRule: 'json-call', weight: 2, inputOf: priced },
   { name: 'patterns', classRule: 'pattern', weight: 1, inputOf: priced },
   { name: 'vectors', classRule: 'vector-case', weight: 1, inputOf: priced },
+  { name: 'word-lists', classRule: 'word-change', weight: 1, inputOf: wordListInput },
   { name: 'queries', classRule: 'query', weight: 2, inputOf: paused },
   { name: 'expressions', classRule: 'stage', weight: 2, inputOf: paused },
   { name: 'indexing', classRule: 'indexing-case', weight: 1, inputOf: paused },
   { name: 'loading', classRule: 'loading-call', weight: 1, inputOf: paused },
+  { name: 'presenting', classRule: 'presentation', weight: 1, inputOf: paused },
+  { name: 'spelling', classRule: 'spelling-case', weight: 1, inputOf: paused },
+  { name: 'synonyms', classRule: 'synonym-call', weight: 1, inputOf: paused },
 ];
 
 export function readGrammars(): string {
@@ -62,6 +69,13 @@ function commandsOf(text: string): string[][] {
     (_, words: string) => `${words.split(' ').length} ${words}`,
   );
   return counted.split(' ; ').map((line) => line.split(' ').map(bytesOf));
+}
+
+function wordListInput(text: string): Input {
+  const create = argsOfChange({ kind: 'create', id: 'i', name: 'i', definition: '{}' });
+  const changes = commandsOf(text).flatMap(unrolled).map(wordChangeOf);
+  const commands = [create, ...changes].map((args) => args!.map((arg) => arg.toString('latin1')));
+  return { meter: 'price', commands };
 }
 
 function scriptInput(text: string): Input {

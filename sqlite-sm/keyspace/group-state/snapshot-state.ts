@@ -8,7 +8,7 @@ import { snapshotPath } from '../../storage/disk/snapshot.js';
 import { readIndexes, readSlots, readTwoPhaseState } from '../../storage/disk/stored-state.js';
 import { readMetaOfAnyApplyVersion } from '../../storage/schema.js';
 import { type Feed, feedOf } from './feed-catalog.js';
-import { type CatalogEntry, readCatalog } from './index-catalog.js';
+import { type CatalogEntry, type CatalogItem, readCatalog } from './index-catalog.js';
 import { type IncomingMove, type OutgoingMove, readMoves } from './slot-moves.js';
 import { readOpenCommits, type TwoPhaseState } from './two-phase-state.js';
 
@@ -41,9 +41,15 @@ export function readSnapshotSlots(directory: string): SnapshotSlots {
 }
 
 export function readSnapshotIndexes(directory: string): readonly CatalogEntry[] {
+  return readSnapshotCatalog(directory).filter((item) => 'definition' in item);
+}
+
+/** The indexes, and then the synonyms and dictionaries. */
+export function readSnapshotCatalog(directory: string): readonly CatalogItem[] {
   const database = Database.openReadOnly(snapshotPath(directory));
   try {
-    return readCatalog(readIndexes(database).indexes ?? '').entries;
+    const { entries, lists = [] } = readCatalog(readIndexes(database).indexes ?? '');
+    return [...entries, ...lists];
   } finally {
     database.close();
   }

@@ -246,7 +246,9 @@ class Comparison {
     refusals.push(...indexes.problems);
     if (this.#isFollowing) await this.#catchUp(0);
     for (const difference of await differencesOf(holt, indexes)) {
-      this.#note(difference.kind, indexText(difference));
+      const [{ kind }, text] = [difference, indexText(difference)];
+      if (kind === 'missing synonyms') this.#note('missing', `synonyms of the ${text}`);
+      else this.#note(kind, text);
       const refusal = this.#args.repair ? await repairIndex(holt, difference) : undefined;
       if (refusal !== undefined) refusals.push(refusal);
     }

@@ -89,17 +89,19 @@ async function importIndexes(
   const indexes = await readIndexes(source, database);
   refusals.push(...(indexes?.problems ?? []));
   if (!indexes?.definitions.size) return [];
-  let created = 0;
-  let kept = [...indexes.definitions.values()].filter((args) => args !== undefined).length;
+  const created = new Set<string>();
+  const kept = new Set([...indexes.definitions].flatMap(([name, args]) => (args ? [name] : [])));
   for (const difference of await differencesOf(endpoint, { ...indexes, covered: [indexes.db] })) {
-    if (difference.kind === 'extra' || (difference.kind !== 'missing' && !replace)) continue;
+    const { kind, name } = difference;
+    if (kind === 'extra' || !(kind === 'missing' || replace || created.has(name))) continue;
     const refusal = await repairIndex(endpoint, difference);
-    kept--;
-    if (refusal === undefined) created++;
-    else refusals.push(refusal);
+    kept.delete(name);
+    if (refusal !== undefined) refusals.push(refusal);
+    else if (kind !== 'missing synonyms') created.add(name);
   }
-  const keptLines = kept > 0 ? [`left ${kept} indexes as they are, which were there already`] : [];
-  return [`created ${created} indexes`, ...keptLines, unlistedNote];
+  const keptLines =
+    kept.size > 0 ? [`left ${kept.size} indexes as they are, which were there already`] : [];
+  return [`created ${created.size} indexes`, ...keptLines, unlistedNote];
 }
 
 async function importFile(args: ImportArguments): Promise<Imported> {

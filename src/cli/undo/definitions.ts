@@ -1,21 +1,28 @@
-// Compares and writes what a cluster has besides keys: function libraries, indexes and aliases.
-// Names and values are latin1.
+// Compares and writes what a cluster has besides keys: function libraries, indexes, aliases,
+// synonyms and dictionaries. Names and values are latin1.
 
 import { isDeepStrictEqual } from 'node:util';
-import { argumentsOfDefinition, type CatalogEntry } from '../../../sqlite-sm/internal.js';
+import { argumentsOfDefinition, type CatalogItem } from '../../../sqlite-sm/internal.js';
 import { type Endpoint, isError, type Result } from '../import/endpoint.js';
 import { listIndexes, repairIndex } from '../import/indexes/holt-indexes.js';
 import { textsOf } from '../import/indexes/source-indexes.js';
+import {
+  addSynonyms,
+  changeDictionary,
+  readDictionary,
+  readSynonyms,
+  without,
+} from '../import/indexes/word-lists.js';
 import { withRetries } from './conditional-write.js';
 import type { Action, Report, Subject } from './report.js';
 import type { Scope } from './scope.js';
 
 export interface Definition {
-  readonly kind: 'library' | 'index' | 'alias';
+  readonly kind: Exclude<Subject['kind'], 'key'>;
   /** 0 for a library. */
   readonly db: number;
   readonly name: string;
-  /** The code of a library, the arguments of FT.CREATE, or the name of an alias' index. */
+  /** The code of a library, the arguments of FT.CREATE, the name of an alias' index, or words. */
   readonly value: readonly string[];
 }
 
@@ -26,15 +33,20 @@ export interface Change {
   readonly seen: Definition | undefined;
 }
 
-/** By `idOf`. An index comes before its aliases. */
+/** By `idOf`. An index comes before its aliases and synonyms. */
 type Definitions = ReadonlyMap<string, Definition>;
 
 export function libraryDefinition(name: string, source: string): Definition {
   return { kind: 'library', db: 0, name, value: [source] };
 }
 
-export function definitionsOfEntry({ db, name, definition, aliases }: CatalogEntry): Definition[] {
-  return withAliases(db, name, argumentsOfDefinition(JSON.parse(definition)), aliases);
+export function definitionsOfItem(item: CatalogItem): Definition[] {
+  const { db, name } = item;
+  if ('words' in item) {
+    const kind = item.kind === 'synonyms' ? 'synonym list' : 'dictionary';
+    return [{ kind, db, name, value: item.words }];
+  }
+  return withAliases(db, name, argumentsOfDefinition(JSON.parse(item.definition)), item.aliases);
 }
 
 /** Deletions come first, because they free the names of aliases and functions. */
@@ -45,7 +57,8 @@ export async function compareDefinitions(
   report: Report,
 ): Promise<Change[]> {
   const past = byId(ofPast);
-  const present = await readDefinitions(holt, scope);
+  const selected = [...past.values()].filter((each) => isInScope(each, scope));
+  const present = await readDefinitions(holt, scope, selected);
   const deleted = [...present.values()].filter(
     (each) => scope.deletes && isInScope(each, scope) && !past.has(idOf(each)),
   );
@@ -72,15 +85,16 @@ export async function writeDefinitions(
     databases: [...new Set(changes.map(({ definition }) => definition.db))],
     hasLibraries: changes.some(({ definition }) => definition.kind === 'library'),
   };
-  const before = await readDefinitions(holt, scope);
+  const selected = changes.map(({ definition }) => definition);
+  const before = await readDefinitions(holt, scope, selected);
   const refusals = new Map<Change, string | undefined>();
   for (const change of changes) {
     if (!isDeepStrictEqual(before.get(idOf(change.definition)), change.seen)) continue;
     await holt.call('SELECT', String(change.definition.db));
-    refusals.set(change, await writers[change.definition.kind](holt, change));
+    refusals.set(change, await writers[change.definition.kind](holt, change, report));
   }
   // A command that was repeated after an uncertain reply may be refused although it has worked.
-  const after = await readDefinitions(holt, scope);
+  const after = await readDefinitions(holt, scope, selected);
   for (const change of changes) {
     const { action, definition } = change;
     const wanted = action === 'delete' ? undefined : definition;
@@ -91,7 +105,7 @@ export async function writeDefinitions(
 }
 
 /** Returns the reason if the server refuses. */
-type Writer = (holt: Endpoint, change: Change) => Promise<string | undefined>;
+type Writer = (holt: Endpoint, change: Change, report: Report) => Promise<string | undefined>;
 
 const writers: Readonly<Record<Definition['kind'], Writer>> = {
   async library(holt, { action, definition: { name, value } }) {
@@ -103,16 +117,28 @@ const writers: Readonly<Record<Definition['kind'], Writer>> = {
     // A transaction changes all groups or none.
     return refusalOf(await withRetries(() => holt.transact([['FUNCTION', ...words.map(bytesOf)]])));
   },
-  async index(holt, { action, definition: { db, name, value: args } }) {
+  async index(holt, { action, definition: { db, name, value: args } }, report) {
     if (action === 'delete') return repairIndex(holt, { db, name, kind: 'extra' });
     if (action === 'restore') return repairIndex(holt, { db, name, args, kind: 'missing' });
-    // Dropping an index drops its aliases.
+    // Dropping an index drops its aliases and synonyms.
+    const synonyms = await readSynonyms(holt, { db, name });
     const [, ...aliases] = await readIndex(holt, db, name);
     const refusal = await repairIndex(holt, { db, name, args, kind: 'different value' });
     if (refusal !== undefined) return refusal;
+    const loss = await addSynonyms(holt, { db, name }, synonyms);
+    if (loss) report.add('failed', subjectOf({ kind: 'synonym list', db, name }), loss);
     await holt.callAll(aliases.map((alias) => ['FT.ALIASUPDATE', alias.name, name].map(bytesOf)));
     return undefined;
   },
+  async 'synonym list'(holt, { definition }) {
+    // If the name is an alias now, another index would get them for good.
+    const indexes = await listIndexes(holt, [definition.db]);
+    if (!indexes.some(({ name }) => name === definition.name)) return 'its index does not exist';
+    const missing = without(definition.value, await readSynonyms(holt, definition));
+    return addSynonyms(holt, definition, missing);
+  },
+  dictionary: (holt, { definition, seen }) =>
+    changeDictionary(holt, definition, seen?.value ?? [], definition.value),
   async alias(holt, { action, definition: { name, value } }) {
     const words = {
       restore: ['FT.ALIASADD', name, ...value],
@@ -123,13 +149,25 @@ const writers: Readonly<Record<Definition['kind'], Writer>> = {
   },
 };
 
+/** Of synonyms and dictionaries, it reads only the selected ones. */
 async function readDefinitions(
   holt: Endpoint,
   scope: Pick<Scope, 'databases' | 'hasLibraries'>,
+  selected: readonly Definition[],
 ): Promise<Definitions> {
   const all: Definition[] = [];
   for (const { db, name } of await listIndexes(holt, scope.databases)) {
     for (const definition of await readIndex(holt, db, name)) all.push(definition);
+  }
+  const indexes = byId(all);
+  for (const each of selected) {
+    if (each.kind === 'dictionary') {
+      const value = await readDictionary(holt, each);
+      if (value.length > 0) all.push({ ...each, value });
+    } else if (each.kind === 'synonym list' && indexes.has(idOf({ ...each, kind: 'index' }))) {
+      // Synonyms cannot be removed, so a list is either complete or to be restored.
+      if (without(each.value, await readSynonyms(holt, each)).length === 0) all.push(each);
+    }
   }
   if (!scope.hasLibraries) return byId(all);
   await holt.call('SELECT', '0');
@@ -176,7 +214,7 @@ function idOf({ kind, db, name }: Omit<Definition, 'value'>): string {
   return `${kind} ${db} ${name}`;
 }
 
-function subjectOf({ kind, db, name }: Definition): Subject {
+function subjectOf({ kind, db, name }: Omit<Definition, 'value'>): Subject {
   return { kind, db, name: bytesOf(name) };
 }
 

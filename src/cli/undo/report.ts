@@ -17,7 +17,14 @@ export interface Subject {
   readonly name: Buffer;
 }
 
-const plurals = { key: 'keys', index: 'indexes', alias: 'aliases', library: 'libraries' };
+const plurals = {
+  key: 'keys',
+  index: 'indexes',
+  alias: 'aliases',
+  'synonym list': 'synonym lists',
+  dictionary: 'dictionaries',
+  library: 'libraries',
+};
 
 type Sentences = Readonly<Partial<Record<Outcome, string>>>;
 

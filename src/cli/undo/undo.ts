@@ -2,7 +2,7 @@
 // difference. The reasons are in docs/decisions/0107-undo-is-an-ordinary-client.md.
 
 import { join } from 'node:path';
-import { readSnapshotIndexes, type SlotRange, SnapshotKeys } from '../../../sqlite-sm/internal.js';
+import { readSnapshotCatalog, type SlotRange, SnapshotKeys } from '../../../sqlite-sm/internal.js';
 import type { Endpoint } from '../import/endpoint.js';
 import type { Progress } from '../progress.js';
 import { compareKeys, type KeyContext } from './compare-keys.js';
@@ -10,7 +10,7 @@ import {
   type Change,
   compareDefinitions,
   type Definition,
-  definitionsOfEntry,
+  definitionsOfItem,
   libraryDefinition,
   writeDefinitions,
 } from './definitions.js';
@@ -45,7 +45,7 @@ export class Undo {
     const libraries = snapshots.flatMap((snapshot) => snapshot.libraries());
     this.#definitions = [
       ...libraries.map(({ name, source }) => libraryDefinition(name, source)),
-      ...groups.flatMap(({ files }) => readSnapshotIndexes(files)).flatMap(definitionsOfEntry),
+      ...groups.flatMap(({ files }) => readSnapshotCatalog(files)).flatMap(definitionsOfItem),
     ];
     this.#keys = { snapshots, plan: new KeyPlan(join(scratch, 'plan.db')), progress };
     this.#scope = scope;

@@ -2,15 +2,12 @@
 //
 // A real Redis has the keys and the replication stream. Two commands that it replicates without
 // changing anything have the names of Redis' internal index commands. A relay in front of it has
-// the replies to FT._LIST, FT.INFO and FT.SYNDUMP echoed by a script, so that they stay in order.
+// the replies to FT._LIST, FT.INFO and the dumps echoed by a script, so that they stay in order.
 
 import net from 'node:net';
 import { RequestParser } from '../../../resp/index.js';
 import { encodeRequest } from '../resp-connection.js';
 import type { Moving } from './fixture.js';
-
-const renamed =
-  '--rename-command publish FT._CREATEIFNX --rename-command spublish FT._DROPINDEXIFX';
 
 /** Each field is its name, its type, and what follows in FT.INFO. */
 export function infoOf(prefix: string, ...fields: string[]): unknown[] {
@@ -22,7 +19,8 @@ export function infoOf(prefix: string, ...fields: string[]): unknown[] {
   return ['index_options', [], 'index_definition', keys, 'attributes', attributes, 'num_docs', 0];
 }
 
-export async function searchSource(moving: Moving) {
+export async function searchSource(moving: Moving, names = ['FT._CREATEIFNX', 'FT._DROPINDEXIFX']) {
+  const renamed = `--rename-command publish ${names[0]} --rename-command spublish ${names[1]}`;
   const { redis, port } = await moving.redis(undefined, renamed);
   const source = {
     redis,
@@ -30,6 +28,7 @@ export async function searchSource(moving: Moving) {
     /** By name, the reply to FT.INFO. */
     indexes: new Map<string, unknown>(),
     synonyms: [] as unknown[],
+    dictionaries: new Map<string, unknown>(),
     /** The error that answers FT._LIST. */
     refusal: undefined as string | undefined,
   };
@@ -37,6 +36,7 @@ export async function searchSource(moving: Moving) {
     const { indexes, refusal, synonyms } = source;
     if (String(command) === 'FT._LIST') return refusal ? { err: refusal } : [...indexes.keys()];
     if (String(command) === 'FT.SYNDUMP') return synonyms;
+    if (String(command) === 'FT.DICTDUMP') return source.dictionaries.get(String(name)) ?? [];
     if (String(command) !== 'FT.INFO') return undefined;
     return indexes.get(String(name)) ?? { err: 'Unknown index name' };
   };

@@ -2,12 +2,14 @@
 
 import assert from 'node:assert/strict';
 import {
-  type CatalogChange,
-  changeCatalogArgs,
+  argsOfChange,
+  type IndexChange,
+  readSnapshotCatalog,
   readSnapshotIndexes,
   type SlotRange,
   takeSlotsArgs,
-} from '../../../sqlite-sm/index.js';
+  type WordChange,
+} from '../../../sqlite-sm/internal.js';
 import { warningsOf, writeGroups } from '../../../src/admin/past-groups.js';
 import type { OpenSource } from '../../../src/admin/source.js';
 import { unheard } from '../../../src/admin/steps.js';
@@ -18,7 +20,7 @@ import {
   removeDirectories,
 } from '../../sqlite-sm/machine-fixture.js';
 
-type Change = readonly [db: number, CatalogChange];
+type Change = readonly [db: number, IndexChange | WordChange];
 
 const create = (db: number, name: string): Change => [
   db,
@@ -36,7 +38,7 @@ function sourceOf(group: number, slots: SlotRange[], changes: readonly Change[])
   }
   for (const [db, change] of changes) {
     harness.nowMs += 1000;
-    entries.push(harness.entry(encodeBatch([changeCatalogArgs(change)], { db })));
+    entries.push(harness.entry(encodeBatch([argsOfChange(change)], { db })));
     harness.machine.apply(entries.at(-1)!);
   }
   harness.machine.close();
@@ -75,5 +77,27 @@ describe('Restored groups', () => {
     assert.deepEqual(warningsOf(groups), [
       'group 1 had other search indexes than the newest group, and got those',
     ]);
+  });
+
+  it('get its synonyms and dictionaries, and keep the mark of an extended index', async () => {
+    const early: Change[] = [
+      create(0, 'i'),
+      [3, { kind: 'create', id: 'x', name: 'i', definition: '{}', isExtended: true }],
+      [3, { kind: 'addSynonyms', id: 'x', name: 'i', words: ['car\n1'] }],
+      [0, { kind: 'addWords', name: 'emptied', words: ['a'] }],
+    ];
+    const late: Change[] = [
+      ...early,
+      [0, { kind: 'removeWords', name: 'emptied', words: ['a'] }],
+      [0, { kind: 'addWords', name: 'new', words: ['b'] }],
+      [3, { kind: 'addSynonyms', id: 'x', name: 'i', words: ['auto\n1'] }],
+    ];
+    const own: Change = [16, { kind: 'addWords', name: 'own', words: ['c'] }];
+    const sources = [sourceOf(1, [[0, 8191]], [...early, own]), sourceOf(2, [[8192, 16383]], late)];
+    const groups = await writeGroups(sources, { kind: 'all' }, makeDirectory(), unheard);
+    const [first, second] = groups.map(({ files }) => readSnapshotCatalog(files));
+    assert.equal(first!.map(({ name }) => name).join(), 'i,i,own,new,i');
+    assert.deepEqual(first!.toSpliced(2, 1), second);
+    assert.deepEqual(readSnapshotIndexes(groups[0]!.files), second!.slice(0, 2));
   });
 });

@@ -46,6 +46,8 @@ export interface Position {
   readonly foreignKeyCount?: number;
   /** The source's search indexes have to be read again (index-sync.ts). */
   readonly areIndexesStale?: boolean;
+  /** Those that the stream has named, because Redis cannot list them. In latin1. */
+  readonly dictionaries?: readonly string[];
 }
 
 /** Holt has the results of all writes before this offset. */

@@ -10,7 +10,7 @@ import type { Progress } from '../../progress.js';
 import { batchKeys, SlotsMovedError, slotsMoved } from '../endpoint.js';
 import { callOf } from './calls.js';
 import { loadCopy } from './first-copy.js';
-import { type IndexSyncOptions, syncIndexes } from './index-sync.js';
+import { type IndexSyncOptions, syncIndexes, withStaleIndexes } from './index-sync.js';
 import { layoutOf } from './position.js';
 import { Receiver } from './receiver.js';
 import { readValues } from './source-values.js';
@@ -206,13 +206,14 @@ export class Replication {
   async #send(shard: number, reader: StreamReader): Promise<void> {
     const { writer, report } = this.#options;
     const { spool } = this.#receivers[shard]!;
-    const { transactions, changesIndexes, positionAfter } = reader.read();
+    const { transactions, changesIndexes, dictionaries, positionAfter } = reader.read();
     if (transactions.length === 0) return;
     report.count(transactions);
     await writer.write(transactions, (at) => {
       const { position } = writer;
       const shards = position.shards.with(shard, positionAfter(at));
-      return { ...position, shards, ...(changesIndexes && { areIndexesStale: true }) };
+      const next = { ...position, shards };
+      return changesIndexes ? withStaleIndexes(next, dictionaries, report) : next;
     });
     spool.trim(writer.position.shards[shard]!.offset);
   }

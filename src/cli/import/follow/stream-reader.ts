@@ -6,7 +6,7 @@ import { type Call, isKeyword } from './calls.js';
 import { CannotImportError, damagedStream, type ShardPosition } from './position.js';
 import type { Spool } from './spool.js';
 import type { SourceValues, StaleKeys } from './stale-keys.js';
-import { changesIndexes, type Scope, translate } from './translation.js';
+import { changedDictionary, changesIndexes, type Scope, translate } from './translation.js';
 import { batchBytesMax } from './writer.js';
 
 export interface Parsed {
@@ -14,6 +14,8 @@ export interface Parsed {
   readonly transactions: Call[][];
   /** One of them may have changed the search indexes of either side. */
   readonly changesIndexes: boolean;
+  /** The names of the dictionaries that they change. */
+  readonly dictionaries: ReadonlySet<string>;
   /** The position after the transaction with this index. */
   positionAfter(at: number): ShardPosition;
 }
@@ -45,6 +47,7 @@ export class StreamReader {
   #openBytes = 0;
   /** Of the commands since the last whole transaction. */
   #changesIndexes = false;
+  readonly #dictionaries: string[] = [];
   readonly #arrivalMs = (): number => this.#spool.arrivalMsOf(this.#offset);
 
   constructor(spool: SpooledStream, scope: Scope, { offset, db }: ShardPosition, stale: StaleKeys) {
@@ -85,6 +88,7 @@ export class StreamReader {
     this.#readOffset += bytes.length;
     parser.feed(bytes);
     let hasIndexChange = false;
+    const dictionaries = new Set<string>();
     for (;;) {
       if (!beginsArray(bytes, this.#offset - start)) throw damagedStream('it has no command here');
       const args = parser.next();
@@ -93,6 +97,7 @@ export class StreamReader {
       if (calls === undefined) continue;
       hasIndexChange ||= this.#changesIndexes;
       this.#changesIndexes = false;
+      while (this.#dictionaries.length > 0) dictionaries.add(this.#dictionaries.pop()!);
       const begun = this.#boundary.offset;
       this.#boundary = { offset: this.#offset, db: this.#db };
       add(this.stale.filter(calls, begun, this.#offset));
@@ -105,7 +110,7 @@ export class StreamReader {
       const stale = at === transactions.length - 1 ? now : meanwhile;
       return { replicationId, ...boundaries[at]!, ...(stale && { stale }) };
     };
-    return { transactions, changesIndexes: hasIndexChange, positionAfter };
+    return { transactions, changesIndexes: hasIndexChange, dictionaries, positionAfter };
   }
 
   #refresh(add: (calls: Call[]) => void): void {
@@ -141,6 +146,8 @@ export class StreamReader {
     if (isSelect) this.#db = databaseIn(args[1]!);
     const calls = isSelect ? [] : translate(this.#scope, this.#db, args, this.#arrivalMs);
     this.#changesIndexes ||= changesIndexes(args, calls);
+    const dictionary = this.#changesIndexes ? changedDictionary(args) : undefined;
+    if (dictionary !== undefined) this.#dictionaries.push(dictionary);
     if (open === undefined) return calls;
     open.push(...calls);
     if (calls.length > 0) this.#openBytes += length;

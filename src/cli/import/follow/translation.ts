@@ -12,7 +12,11 @@ import {
 } from '../../../../sqlite-sm/internal.js';
 import { slotsMoved } from '../endpoint.js';
 import { type Exclusion, excludeHint } from '../exclusion.js';
-import { deletesDocuments, isIndexCommand, isWordCommand } from '../indexes/index-commands.js';
+import {
+  deletesDocuments,
+  isDictionaryCommand,
+  isIndexCommand,
+} from '../indexes/index-commands.js';
 import { clampedNote } from '../target.js';
 import { type Call, callOf, isKeyword } from './calls.js';
 import { CannotImportError, damagedStream, NeedsCopyError } from './position.js';
@@ -91,12 +95,14 @@ export function changesIndexes(args: readonly Buffer[], [call]: readonly Call[])
   return isIndexCommand(args[0]!.toString('latin1', 0, 100).toLowerCase());
 }
 
+/** The name of the dictionary that the command changes, in latin1. */
+export function changedDictionary([command, name]: readonly Buffer[]): string | undefined {
+  const isChanged = isDictionaryCommand(command!.toString('latin1', 0, 100).toLowerCase());
+  return isChanged ? name?.toString('latin1') : undefined;
+}
+
 function skipsSearch(scope: Scope, name: string, args: readonly Buffer[]): boolean {
   const shown = name.toUpperCase();
-  if (isWordCommand(name)) {
-    scope.note(name, `warning: the source sent ${shown}, which Holt lacks. It is skipped`);
-    return true;
-  }
   // A Redis replica may be left to find the documents in its own index.
   if (deletesDocuments(name, args) && databaseFor(scope, 0) !== undefined) {
     throw new NeedsCopyError(`${shown} has deleted the documents of an index`);

@@ -9,9 +9,10 @@ import {
   isSameIndex,
   unknownIndex,
 } from '../../../../sqlite-sm/internal.js';
-import { AdminReplyError, type RawReply } from '../../../cluster/index.js';
+import { AdminReplyError } from '../../../cluster/index.js';
 import { DirectoryError } from '../../../disk/index.js';
 import type { Caller } from '../follow/groups.js';
+import { attempt } from './attempt.js';
 import {
   type IndexName,
   indexText,
@@ -19,11 +20,14 @@ import {
   type SourceIndexes,
   textsOf,
 } from './source-indexes.js';
+import { addSynonyms, readSynonyms, without } from './word-lists.js';
 
 export interface IndexDifference extends IndexName {
-  readonly kind: 'missing' | 'extra' | 'different value';
+  readonly kind: 'missing' | 'extra' | 'different value' | 'missing synonyms';
   /** Of FT.CREATE. None for an extra index. */
   readonly args?: readonly string[];
+  /** The missing ones. */
+  readonly synonyms?: readonly string[];
 }
 
 /** It leaves database 0 selected. */
@@ -39,7 +43,7 @@ export async function allIndexes(holt: Caller): Promise<IndexName[]> {
  */
 export async function differencesOf(
   holt: Caller,
-  { db, covered, definitions }: SourceIndexes,
+  { db, covered, definitions, synonyms }: SourceIndexes,
 ): Promise<IndexDifference[]> {
   const present = await listIndexes(holt, covered);
   const differences = present
@@ -48,9 +52,20 @@ export async function differencesOf(
   const names = new Set(present.filter((index) => index.db === db).map(({ name }) => name));
   for (const [name, args] of definitions) {
     if (args === undefined) continue;
-    if (!names.has(name)) differences.push({ db, name, args, kind: 'missing' });
-    else if (!isSameIndex(args, await definitionOf(holt, { db, name }))) {
-      differences.push({ db, name, args, kind: 'different value' });
+    const index = { db, name };
+    const wanted = synonyms.get(name);
+    const own = wanted && names.has(name) ? await readSynonyms(holt, index) : [];
+    // Only dropping an index removes synonyms.
+    const isKept =
+      names.has(name) &&
+      without(own, wanted ?? []).length === 0 &&
+      isSameIndex(args, await definitionOf(holt, index));
+    if (!isKept) {
+      differences.push({ db, name, args, kind: names.has(name) ? 'different value' : 'missing' });
+    }
+    const missing = without(wanted ?? [], isKept ? own : []);
+    if (missing.length > 0) {
+      differences.push({ db, name, synonyms: missing, kind: 'missing synonyms' });
     }
   }
   return differences;
@@ -62,6 +77,10 @@ export async function repairIndex(
   difference: IndexDifference,
 ): Promise<string | undefined> {
   const { db, name, kind, args } = difference;
+  if (kind === 'missing synonyms') {
+    const refusal = await addSynonyms(holt, difference, difference.synonyms!);
+    return refusal && `left out synonyms of the ${indexText(difference)}: ${refusal}`;
+  }
   if (kind !== 'missing') {
     const reply = await attempt(holt, db, 'FT.DROPINDEX', name);
     if (reply instanceof Error && reply.message.toLowerCase() !== unknownIndex.toLowerCase()) {
@@ -92,21 +111,4 @@ async function definitionOf(holt: Caller, index: IndexName): Promise<string[]> {
   const info = await attempt(holt, index.db, 'FT.INFO', index.name);
   if (!(info instanceof Error)) return createArgumentsOf(textsOf(info));
   throw new DirectoryError(`Cannot compare the ${indexText(index)}: ${info.message}`);
-}
-
-async function attempt(
-  holt: Caller,
-  db: number,
-  ...words: string[]
-): Promise<RawReply | AdminReplyError> {
-  try {
-    const command = words.map((word) => Buffer.from(word, 'latin1'));
-    // If SELECT were refused in the pipeline, the command would run in another database.
-    await holt.callAll([['SELECT', String(db)]]);
-    // A connection that is opened anew has database 0 selected.
-    return (await holt.callAll([['SELECT', String(db)], command]))[1]!;
-  } catch (error) {
-    if (error instanceof AdminReplyError) return error;
-    throw error;
-  }
 }

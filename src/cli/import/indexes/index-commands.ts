@@ -9,12 +9,11 @@ const ofIndexes =
 
 /** Holt has it, or the command that it stands for. */
 export function isIndexCommand(name: string): boolean {
-  return ofIndexes.test(name);
+  return ofIndexes.test(name) || /^_?ft\.synupdate$/.test(name) || isDictionaryCommand(name);
 }
 
-/** It changes synonyms or a dictionary, which Holt lacks, and no keys. */
-export function isWordCommand(name: string): boolean {
-  return /^_?ft\.(?:synupdate|dictadd|dictdel)$/.test(name);
+export function isDictionaryCommand(name: string): boolean {
+  return /^_?ft\.dict(?:add|del)$/.test(name);
 }
 
 export function deletesDocuments(name: string, args: readonly Buffer[]): boolean {

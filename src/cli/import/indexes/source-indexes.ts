@@ -1,4 +1,4 @@
-// Reads the definitions of a source's search indexes, with FT._LIST and FT.INFO.
+// Reads a source's search indexes, with FT._LIST, FT.INFO and FT.SYNDUMP.
 //
 // Redis has indexes only in database 0. Names and arguments are latin1.
 
@@ -7,6 +7,8 @@ import {
   compileKeyFilter,
   createArgumentsOf,
   firstSingleShardDatabase,
+  lowerCaseOfBytes,
+  membership,
   parseCreate,
   SearchError,
 } from '../../../../sqlite-sm/internal.js';
@@ -28,13 +30,15 @@ export interface SourceIndexes {
   readonly covered: readonly number[];
   /** By name, the arguments of FT.CREATE. Undefined for an index that cannot be imported. */
   readonly definitions: ReadonlyMap<string, readonly string[] | undefined>;
+  /** By the name of the index, if the source reports them. */
+  readonly synonyms: ReadonlyMap<string, readonly string[]>;
   /** A line for everything that is left out. */
   readonly problems: readonly string[];
 }
 
 export const unlistedNote =
   'Redis does not report the aliases of indexes, PHONETIC or TEMPORARY, so they are not ' +
-  'imported. Add aliases with FT.ALIASADD';
+  'imported. Add aliases with FT.ALIASADD. Redis cannot list the dictionaries either';
 
 /** `db`: where database 0 goes. Undefined if the source has no search, or that one is left out. */
 export async function readIndexes(
@@ -43,6 +47,7 @@ export async function readIndexes(
 ): Promise<SourceIndexes | undefined> {
   if ((source.database ?? 0) !== 0) return undefined;
   const definitions = new Map<string, readonly string[] | undefined>();
+  const synonyms = new Map<string, readonly string[]>();
   const problems: string[] = [];
   // A reconnection changes the list.
   for (const shard of [...source.shards]) {
@@ -50,25 +55,33 @@ export async function readIndexes(
     if (isError(names) && /unknown command/i.test(names.message)) return undefined;
     if (isError(names)) {
       problems.push(`left out all indexes, if ${shard.name} has any: ${names.message}`);
-      return { db, covered: [], definitions, problems };
+      return { db, covered: [], definitions, synonyms, problems };
     }
     for (const name of textsOf(names) as string[]) {
-      if (!definitions.has(name)) definitions.set(name, await read(shard, { db, name }, problems));
+      if (definitions.has(name)) continue;
+      definitions.set(name, await read(shard, { db, name }, synonyms, problems));
     }
   }
   // A SWAPDB takes Holt's indexes to another database, and leaves those of Redis where they are.
   const all = [...Array(firstSingleShardDatabase).keys()];
-  return { db, covered: source.database === undefined ? all : [db], definitions, problems };
+  return {
+    db,
+    covered: source.database === undefined ? all : [db],
+    definitions,
+    synonyms,
+    problems,
+  };
 }
 
-/** Adds to the problems. */
+/** Adds to the synonyms and the problems. */
 async function read(
   shard: Endpoint,
   index: IndexName,
+  synonyms: Map<string, readonly string[]>,
   problems: string[],
 ): Promise<readonly string[] | undefined> {
   const name = Buffer.from(index.name, 'latin1');
-  const [info, synonyms] = await shard.attempt([
+  const [info, dump] = await shard.attempt([
     ['FT.INFO', name],
     ['FT.SYNDUMP', name],
   ]);
@@ -77,10 +90,21 @@ async function read(
     problems.push(leftOutText(index, args));
     return undefined;
   }
-  if (Array.isArray(synonyms) && synonyms.length > 0) {
-    problems.push(`left out the synonyms of the ${indexText(index)}: Holt has none`);
+  if (!isError(dump!)) synonyms.set(index.name, synonymsIn(dump!));
+  else if (!/unknown command/i.test(dump.message)) {
+    problems.push(`left out the synonyms of the ${indexText(index)}, if any: ${dump.message}`);
   }
   return args;
+}
+
+/** The reply to FT.SYNDUMP, as a list of `membership`. */
+export function synonymsIn(dump: RawReply): string[] {
+  const items = textsOf(dump) as (string | unknown[])[];
+  return items.flatMap((groups, at) => {
+    if (!Array.isArray(groups)) return [];
+    const term = lowerCaseOfBytes(items[at - 1] as string);
+    return groups.map((group) => membership(term, String(group)));
+  });
 }
 
 function argumentsOf(info: Result): readonly string[] | Error {

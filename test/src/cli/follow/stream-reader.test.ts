@@ -65,6 +65,8 @@ describe('The reader of a replication stream', () => {
       'FT._DROPINDEXIFX dd',
       'FT.DROP i KEEPDOCS',
       'FT._ALIASADDIFNX a i',
+      'FT.SYNUPDATE i 1 car auto',
+      'FT.DICTADD d a',
       'FLUSHDB',
       'FLUSHALL',
       'SWAPDB 0 1',
@@ -75,14 +77,19 @@ describe('The reader of a replication stream', () => {
     }
   });
 
-  it('needs a new copy when a drop deletes documents, and warns of synonyms', () => {
+  it('names the dictionaries that a whole transaction has changed', () => {
+    const spool = new MemorySpool().send('FT.DICTADD a x', 'MULTI', '_FT.DICTDEL b x', 'DEL c');
+    const reader = readerOf(spool);
+    assert.deepEqual([...reader.read().dictionaries], ['a']);
+    spool.send('EXEC');
+    assert.deepEqual([...reader.read().dictionaries], ['b']);
+  });
+
+  it('needs a new copy when a drop deletes documents', () => {
     for (const line of ['FT._DROPINDEXIFX i DD', 'FT.DROP i', 'FT._DROPIFX keepdocs']) {
       assert.throws(() => read([line]), NeedsCopyError, line);
       assert.deepEqual(read([line], { only: { from: 1, to: 1 } }).calls, []);
     }
-    const notes: string[] = [];
-    read(['FT.SYNUPDATE i 1 car auto'], { note: (_, text) => notes.push(text) });
-    assert.match(String(notes), /^warning: the source sent FT.SYNUPDATE/);
     assert.throws(() => read(['FT.ADD i key 1 FIELDS f word']), CannotImportError);
     assert.deepEqual(read(['FT.SUGADD key word 1']).calls, ['FT.SUGADD key word 1']);
   });

@@ -5,8 +5,9 @@ import { counted } from '../../../page/wording.js';
 import { type Bytes, fromText, shown, toText } from '../bytes.js';
 import { type Connection, chunks, type Reply } from '../connection.js';
 import { Paged } from '../loading.js';
-import { Box, data, keyLink, submitted, Table } from '../parts.js';
+import { Box, keyLink, submitted, Table } from '../parts.js';
 import { rangeOf } from '../values/value-page.js';
+import { highlighted, randomTag } from './highlights.js';
 
 const hitsPerPage = 20;
 const columnsMax = 8;
@@ -36,7 +37,7 @@ export function Query(target: Target) {
         <button type="submit">Search</button>
       </form>
       <Paged key={run} read={(connection, cursor) => search(connection, cursor, target, run.query)}>
-        {({ total, tookMs, plan, hits }) => {
+        {({ total, tookMs, plan, hits, tag }) => {
           const names = [...new Set(hits.flatMap(({ fields }) => [...fields.keys()]))];
           const columns = names.slice(0, columnsMax);
           return (
@@ -50,7 +51,7 @@ export function Query(target: Target) {
                 rows={hits.map(({ key, score, fields }) => [
                   keyLink(key),
                   score.toFixed(2),
-                  ...columns.map((name) => fields.has(name) && data(fields.get(name)!)),
+                  ...columns.map((name) => fields.has(name) && highlighted(fields.get(name)!, tag)),
                 ])}
               />
               {names.length > columnsMax && (
@@ -69,8 +70,7 @@ export function Query(target: Target) {
 async function search(connection: Connection, cursor: string, target: Target, query: Bytes) {
   const { index, returned } = target;
   const [plan] = await connection.pipeline([['FT.EXPLAIN', index, query]]);
-  const begunMs = performance.now();
-  const [total, ...rest] = await connection.call<[number, ...Reply[]]>(
+  const command = [
     'FT.SEARCH',
     index,
     query,
@@ -79,8 +79,18 @@ async function search(connection: Connection, cursor: string, target: Target, qu
     'LIMIT',
     cursor,
     hitsPerPage,
-  );
+  ];
+  const tag = randomTag();
+  let begunMs = performance.now();
+  let [reply] = await connection.pipeline([[...command, 'HIGHLIGHT', 'TAGS', tag, tag]]);
+  // Older servers and indexes with NOHL or NOOFFSETS refuse HIGHLIGHT.
+  if (reply instanceof Error) {
+    begunMs = performance.now();
+    reply = await connection.call(...command);
+  }
+  const [total, ...rest] = reply as [number, ...Reply[]];
   return {
+    tag,
     total,
     tookMs: performance.now() - begunMs,
     plan: plan instanceof Error ? plan.message : (toText(`${plan}`) ?? shown(`${plan}`, Infinity)),
