@@ -72,7 +72,7 @@ function beginFlush(keyspace: Keyspace, db: number | undefined): Reply | undefin
     keyCount: countKeys(db === undefined ? keyspace.databases.all : [keyspace.keys]),
     names: indexes.entries.filter(isDropped).map(({ name }) => name),
   });
-  indexes.drop(isDropped);
+  indexes.dropItems(isDropped);
   return undefined;
 }
 

@@ -56,7 +56,7 @@ function changeCatalog(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   indexes.replace({ entries });
   if (change.kind === 'drop') {
     const synonyms = indexes.findList(db, 'synonyms', known!.name);
-    indexes.drop((item) => item === synonyms);
+    indexes.dropItems((item) => item === synonyms);
     const names = [known!.name];
     keyspace.reportBulkChange({ command: 'ft.dropindex', databases: [db], keyCount: 0, names });
   }

@@ -37,7 +37,7 @@ export interface Deletion extends CatalogEntry {
 interface Catalog {
   readonly entries: readonly CatalogEntry[];
   readonly deletions: readonly Deletion[];
-  /** Left out if empty, so that the text is that of earlier releases. */
+  /** @internal Left out if empty, so that the text is that of earlier releases. */
   readonly lists?: readonly WordList[];
 }
 
@@ -83,14 +83,17 @@ export class IndexCatalog {
     return this.#state.deletions;
   }
 
+  /** @internal */
   get lists(): readonly WordList[] {
     return this.#state.lists ?? [];
   }
 
+  /** @internal */
   get items(): readonly CatalogItem[] {
     return [...this.entries, ...this.lists];
   }
 
+  /** @internal */
   findList(db: number, kind: WordList['kind'], name: string): WordList | undefined {
     return this.lists.find((each) => each.db === db && each.kind === kind && each.name === name);
   }
@@ -118,7 +121,13 @@ export class IndexCatalog {
     this.#use({ ...before, ...changes });
   }
 
-  drop(isDropped: (item: CatalogItem) => boolean): void {
+  /** Only indexes. */
+  drop(isDropped: (entry: CatalogEntry) => boolean): void {
+    this.dropItems((item) => 'definition' in item && isDropped(item));
+  }
+
+  /** @internal */
+  dropItems(isDropped: (item: CatalogItem) => boolean): void {
     const { items } = this;
     if (items.some(isDropped)) this.#replaceItems(items.filter((item) => !isDropped(item)));
   }
@@ -135,6 +144,9 @@ export class IndexCatalog {
   }
 
   /** Slots have come from a group with these items. `hadSlots`: they are not the first ones. */
+  take(given: readonly CatalogEntry[], slots: readonly SlotRange[], hadSlots: boolean): void;
+  /** @internal */
+  take(given: readonly CatalogItem[], slots: readonly SlotRange[], hadSlots: boolean): void;
   take(given: readonly CatalogItem[], slots: readonly SlotRange[], hadSlots: boolean): void {
     if (given.length + this.items.length === 0) return;
     const isMoved = movesWith(slots);
@@ -144,7 +156,7 @@ export class IndexCatalog {
 
   /** Another group has taken these slots. */
   leave(slots: readonly SlotRange[]): void {
-    if (this.#state !== empty) this.drop(movesWith(slots));
+    if (this.#state !== empty) this.dropItems(movesWith(slots));
   }
 
   #replaceItems(items: readonly CatalogItem[]): void {
