@@ -38,6 +38,7 @@ const given = await yargs(hideBin(process.argv))
   .option('seed', { type: 'number', describe: 'Of the first run; a fresh one when left out' })
   .option('runs', { type: 'number', describe: 'How many, with one seed after another' })
   .option('minutes', { type: 'number', describe: 'Goes on for so long' })
+  .option('workers', { default: os.availableParallelism(), describe: 'Runs at the same time' })
   .option('groups', { type: 'number', describe: 'Raft groups that share the slots; else one' })
   .option('theme', {
     choices: themeNames,
@@ -131,7 +132,7 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
 const totals = new Totals();
 let nextSeed = firstSeed;
 let isFailed = false;
-await Promise.all(Array.from({ length: Math.min(runsMax, os.availableParallelism()) }, work));
+await Promise.all(Array.from({ length: Math.min(runsMax, Math.max(1, given.workers)) }, work));
 console.log(totals.describe((performance.now() - startedAtMs) / 1000));
 process.exitCode = isFailed ? 1 : 0;
 

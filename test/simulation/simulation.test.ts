@@ -20,20 +20,24 @@ describe('Simulation [slow]', function () {
 
   it('keeps what was promised, whatever goes wrong', () => {
     const sums: Record<string, number> = {};
-    const run = (seed: number) => {
+    const run = (seed: number, cold = false) => {
       try {
-        const { coverage, isLinearizable } = simulate(seed, directory);
+        const { coverage, isLinearizable } = simulate(seed, directory, cold ? { cold } : {});
         assert(isLinearizable, 'the search for an order ran out of steps');
         for (const [name, count] of Object.entries(coverage)) {
           sums[name] = (sums[name] ?? 0) + count;
         }
       } catch (error) {
-        throw new Error(`npm run simulate -- --seed ${seed} fails`, { cause: error });
+        throw new Error(`npm run simulate -- --seed ${seed}${cold ? ' --cold' : ''} fails`, {
+          cause: error,
+        });
       }
     };
     const seeds = seedsToRun(8);
     for (const seed of seeds) run(seed);
     if (seeds.length < 8) return;
+    // Only these runs fetch values from the disk.
+    run(1, true);
     // What is rare may need some more.
     const missing = () => Object.keys(sums).filter((name) => sums[name] === 0);
     for (let seed = 9; seed <= 100 && missing().length > 0; seed++) run(seed);
