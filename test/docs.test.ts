@@ -228,6 +228,13 @@ describe('Documentation', () => {
     }
   });
 
+  it('docs/README.md links to every page of the manual', () => {
+    const index = fs.readFileSync(join(root, 'docs/README.md'), 'utf8');
+    const names = manualPages.map((page) => basename(page)).filter((name) => name !== 'README.md');
+    const missing = names.filter((name) => !index.includes(`](${name})`));
+    assert.deepEqual(missing, []);
+  });
+
   it('docs/commands.md lists the commands of the tables', () => {
     checkGenerated('docs/commands.md', 'commands', commandRows());
   });

@@ -11,6 +11,7 @@ import { runProgram } from './run-program.js';
 /** By page: a text of each example that is not run here, and why. */
 const notRun: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'README.md': {
+    'npm ci': 'It installs and runs the tests. cluster-script.test.ts starts that cluster',
     'npm pack': 'install.test.ts runs it',
     'holt token': 'install.test.ts runs it',
     '--replace 1': 'install.test.ts runs it',
@@ -40,21 +41,16 @@ const notRun: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
   'docs/sizing.md': { 'sizing.bench.js': 'It is a measurement of minutes' },
   'docs/testing.md': { beforeAll: 'Jest is not a dependency' },
+  'docs/tutorial.md': { 'npm pack': 'It changes the machine. install.test.ts installs a tarball' },
 };
 
-/** Its examples need a container engine. container.test.ts does what they do. */
-const ownTest = 'docs/containers.md';
+/** container.test.ts and recipes.test.ts cover these. */
+const withOwnTest = ['docs/containers.md', 'docs/recipes.md'];
 
 const stories: Readonly<Record<string, (reader: Reader) => Promise<void>>> = {
   async 'README.md'(reader) {
     await reader.type('holt start', "printf 'id,title\\n7,The Time Machine\\n' > books.csv");
     assert.match(await reader.follow('holt import'), /\n1\nbook:7\n.*http:\/\/127/s);
-    await reader.programs[0]!.stop('SIGINT');
-    await reader.type('holt start --servers 3');
-    await reader.follow('kill -9');
-    await eventually('the status names the dead server', async () =>
-      /^1 +down/m.test(await reader.type('holt status')),
-    );
   },
 
   async 'docs/archive.md'(reader) {
@@ -208,12 +204,32 @@ const stories: Readonly<Record<string, (reader: Reader) => Promise<void>>> = {
     await reader.type('holt init --dir data --server 10.0.0.1:6379');
     await reader.follow('--threads');
   },
+
+  async 'docs/tutorial.md'(reader) {
+    for (const step of ['holt start', 'hello', 'holt import', 'JSON.GET', 'machines', 'JSON.SET']) {
+      await reader.follow(step);
+    }
+    assert.match(await reader.type('holt console'), /http:\/\/127/);
+    await reader.follow('kill -9');
+    await eventually('the status names the dead server', async () =>
+      /^1 +down/m.test(await reader.type('holt status')),
+    );
+    await reader.follow('holt status');
+    await reader.programs[0]!.stop('SIGINT');
+    await reader.type('holt start --servers 3');
+    await reader.follow('still here');
+    await reader.follow('FLUSHALL');
+    // Only a terminal can confirm.
+    assert.match(await reader.follow('holt history', { undo: 'undo --yes' }), /FLUSHALL/);
+    await reader.follow('LIMIT 0 0');
+    await reader.follow('holt stop');
+  },
 };
 
 describe('The examples of', function () {
   this.timeout(180_000);
 
-  for (const page of manualPages.filter((each) => each !== ownTest)) {
+  for (const page of manualPages.filter((each) => !withOwnTest.includes(each))) {
     const blocks = blocksOf(page);
     if (blocks.some(({ language }) => /^(sh|console|js)$/.test(language))) {
       it(`${page} work in a shell`, async () => {
