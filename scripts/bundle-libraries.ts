@@ -1,5 +1,6 @@
 // Copies the parts of the S3 and age libraries that Holt uses into the package, so that users get
-// the tested versions, whatever Node.js their later releases require (decision 108).
+// the tested versions, whatever Node.js their later releases require
+// (docs/decisions/backups.md#object-storage).
 
 import fs from 'node:fs';
 import { join } from 'node:path';

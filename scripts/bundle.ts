@@ -1,6 +1,7 @@
 // The last step of `npm run build`: bundles the programs that a server's start waits for.
 //
-// Node.js takes about a millisecond to load each of a server's 800 modules (decision 71).
+// Node.js takes about a millisecond to load each of a server's 800 modules
+// (docs/decisions/runtime.md#bundles).
 // Dependencies stay in node_modules, and nothing is minified, so stack traces keep their names.
 //
 // The libraries also get CommonJS bundles, because Jest cannot `require` an ES module.

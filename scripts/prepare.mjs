@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs';
 
 if (existsSync('node_modules/typescript')) {
   // npm runs node-gyp for better-sqlite3 13, although its binary is in the package, and drops
-  // the package if Python or make is missing (decision 103).
+  // the package if Python or make is missing (docs/decisions/runtime.md#sqlite-driver).
   const hasInstalled = ['ci', 'install'].includes(process.env.npm_command);
   const isNeeded = Number(process.versions.napi) >= 10;
   if (hasInstalled && isNeeded && !existsSync('node_modules/better-sqlite3-13/package.json')) {

@@ -1,4 +1,5 @@
-// Loads the server's bundle with the code that V8 compiled for it during the build (decision 71).
+// Loads the server's bundle with the code that V8 compiled for it during the build
+// (docs/decisions/runtime.md#bundles).
 //
 // V8 trusts a cache if its own version, its flags and the length of the source match, and may crash
 // on a damaged one. So the file begins with a checksum of everything that the cache depends on.

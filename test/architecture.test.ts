@@ -366,7 +366,7 @@ describe('Architecture', () => {
           texts.set(path, proseOf(fs.readFileSync(join(root, path), 'utf8')));
       }
     }
-    assert(texts.has('README.md') && texts.has('docs/decisions/0001-pure-raft-core.md'));
+    assert(texts.has('README.md') && texts.has('docs/decisions/raft.md'));
     for (const [path, text] of texts) {
       for (const line of text.split('\n')) {
         const isDivisible = /\S\s+\S/.test(line.replace(/^\s*(\/\/|\*|-) /, ''));

@@ -4,7 +4,7 @@
 
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import { basename, dirname, join, relative, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { dataCommands } from '../sqlite-sm/index.js';
 import { commandsOf, flagsOf } from '../src/cli/command-tree.js';
 import { holtCommands } from '../src/cli/commands.js';
@@ -139,46 +139,39 @@ function familyTable(): string {
 }
 
 function decisionTable(): string {
-  const folders = { 'docs/decisions': '', 'bench/tuning': ' (tuning)' };
-  const rows = Object.entries(folders).flatMap(([folder, note]) =>
-    fs
-      .readdirSync(join(root, folder))
-      .filter((name) => /^\d{4}-/.test(name))
-      .map((name) => {
-        const path = join(folder, name);
-        const [, number, title] =
-          /^# (\d+)\. (.*)/.exec(fs.readFileSync(join(root, path), 'utf8')) ?? [];
-        assert.equal(Number(number), Number.parseInt(name, 10), `${path} begins with its number`);
-        const text = `| ${number} | [${title}](${relative('docs/decisions', path)})${note} |\n`;
-        return { number: Number(number), text };
-      }),
-  );
-  assert.equal(
-    new Set(rows.map(({ number }) => number)).size,
-    rows.length,
-    'A number is used twice',
-  );
-  const sorted = rows.sort((one, other) => one.number - other.number).map(({ text }) => text);
-  return `| Number | Decision |\n|--:|---|\n${sorted.join('')}`;
+  const folder = join(root, 'docs/decisions');
+  const names = fs.readdirSync(folder).filter((name) => name !== 'README.md');
+  const rows = names.sort().map((name) => {
+    const text = fs.readFileSync(join(folder, name), 'utf8');
+    const [title, ...sections] = text.match(/(?<=^##? ).*/gm) ?? [];
+    assert(sections.length > 0, `docs/decisions/${name} needs a section for each decision`);
+    const links = sections.map((heading) => `[${heading}](${name}#${anchorOf(heading)})`);
+    return `| [${title}](${name}) | ${links.join(', ')} |\n`;
+  });
+  return `| Subject | Decisions |\n|---|---|\n${rows.join('')}`;
 }
 
-/** All pages that are written by hand, from the root. */
-function pages(): string[] {
-  const folders = ['bench', 'docs', 'raft', 'resp', 'sqlite-sm', 'cluster-scripts', 'src', 'test'];
-  const below = folders.flatMap((folder) =>
+/** The files with such an ending, from the root. */
+function filesEndingIn(ending: RegExp): string[] {
+  const sources = ['cluster-scripts', 'lua', 'raft', 'resp', 'scripts', 'sqlite-sm', 'src'];
+  const below = [...sources, 'bench', 'docs', 'examples', 'test'].flatMap((folder) =>
     ownPaths(join(root, folder)).map((name) => `${folder}/${name}`),
   );
-  return [...fs.readdirSync(root), ...below].filter((name) => name.endsWith('.md'));
+  return [...fs.readdirSync(root), ...below].filter((name) => ending.test(name));
 }
 
-/** As GitHub makes them from the headings of a page. */
+const pages = (): string[] => filesEndingIn(/\.md$/);
+
+/** As GitHub makes it. */
+function anchorOf(heading: string): string {
+  return heading
+    .toLowerCase()
+    .replace(/[^\p{L}\p{N}\- ]/gu, '')
+    .replaceAll(' ', '-');
+}
+
 function anchorsOf(text: string): string[] {
-  return [...text.matchAll(/^#+ (.*)$/gm)].map(([, heading]) =>
-    heading!
-      .toLowerCase()
-      .replace(/[^\p{L}\p{N}\- ]/gu, '')
-      .replaceAll(' ', '-'),
-  );
+  return (text.match(/(?<=^#+ ).*/gm) ?? []).map(anchorOf);
 }
 
 /** What a page calls a file: `raft/node/node.ts`, `dist/bench/idle.bench.js`, or `core.ts` alone. */
@@ -191,6 +184,7 @@ describe('Documentation', () => {
       'bench',
       'cluster-scripts',
       'examples',
+      'lua',
       'raft',
       'resp',
       'sqlite-sm',
@@ -233,6 +227,24 @@ describe('Documentation', () => {
     const names = manualPages.map((page) => basename(page)).filter((name) => name !== 'README.md');
     const missing = names.filter((name) => !index.includes(`](${name})`));
     assert.deepEqual(missing, []);
+  });
+
+  it('has the pages and sections that the source code refers to', () => {
+    const reference = /(?<![\w/])(docs\/[\w/-]+(?:\.\w+)?)(?:#([\w-]+))?/g;
+    const broken: string[] = [];
+    for (const file of filesEndingIn(/\.[cm]?[jt]sx?$/)) {
+      const text = fs.readFileSync(join(root, file), 'utf8');
+      for (const [whole, path, anchor] of text.matchAll(reference)) {
+        const target = join(root, path!);
+        const isThere =
+          fs.existsSync(target) &&
+          (anchor === undefined || anchorsOf(fs.readFileSync(target, 'utf8')).includes(anchor));
+        if (!isThere) broken.push(`${file}: ${whole}`);
+      }
+      // Decisions have headings, and no numbers.
+      for (const [whole] of text.matchAll(/\bdecisions? \d+/gi)) broken.push(`${file}: ${whole}`);
+    }
+    assert.deepEqual(broken, []);
   });
 
   it('docs/commands.md lists the commands of the tables', () => {

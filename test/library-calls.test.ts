@@ -15,7 +15,7 @@ const calls = [
 
 describe('The list of calls into libraries', () => {
   it('names each file that makes one', () => {
-    const list = read('docs/decisions/0102-library-calls-are-bounded.md');
+    const list = read('docs/decisions/scripts.md');
     const files = ['lua', 'resp', 'sqlite-sm'].flatMap((folder) =>
       fs.readdirSync(new URL(folder, root), { recursive: true }).map((name) => `${folder}/${name}`),
     );

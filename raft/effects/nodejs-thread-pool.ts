@@ -4,7 +4,7 @@
 // Operations therefore wait here until a thread is free. Log writes go first, and a quarter of the
 // threads is reserved for them. When log writes wait nevertheless while the event loop is idle, the
 // disk is slow and the pool too small for the number of replicas: then extra threads take them.
-// See docs/decisions/0062.
+// See docs/decisions/runtime.md#thread-pool.
 
 import { performance } from 'node:perf_hooks';
 import type { Done, Timers } from './effects.js';

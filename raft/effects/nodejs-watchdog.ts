@@ -1,6 +1,6 @@
 // A thread that tells peers when the event loop of this process is busy, so that a long read at a
-// leader causes no election (decision 67). It starts with the first link to a peer and lasts until
-// the process exits, so all replicas of a process should share one.
+// leader causes no election (docs/decisions/raft.md#watchdog). It starts with the first link to a
+// peer and lasts until the process exits, so all replicas of a process should share one.
 
 import { Worker } from 'node:worker_threads';
 import type { Watchdog } from './effects.js';

@@ -16,7 +16,7 @@
 // The numbers are lower bounds, because the name is changed after the data is durable: a vote file
 // or a log that was put back alone is below them. After a power cut the seal may have an earlier
 // name again. Owner, permissions, the number of hard links and the time of the last change do not
-// matter. docs/decisions/0025 has the alternatives.
+// matter. docs/decisions/log.md#the-seal has the alternatives.
 
 import { join } from 'node:path';
 import type { FileIdentity, Files, Timers } from '../effects/effects.js';

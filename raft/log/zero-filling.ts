@@ -1,4 +1,5 @@
-// Decides whether a new segment is filled with zeros, or is a sparse file (decision 113).
+// Decides whether a new segment is filled with zeros, or is a sparse file
+// (docs/decisions/log.md#preallocation).
 //
 // Zeros double the bytes that the log writes. Without them, each durable write also commits the
 // allocation of its blocks, which costs more requests and a few blocks of the file system.

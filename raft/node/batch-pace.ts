@@ -1,10 +1,11 @@
-// When the open batch becomes an entry (decision 68).
+// When the open batch becomes an entry (docs/decisions/raft.md#batching).
 //
 // An entry costs the group as much as some tens of short commands. Clients that were answered
 // together send their next commands one after another, and the first few would get entries of their
 // own. So while many commands overlap, a batch waits until it has half of them, or a millisecond.
 // The other half is being replicated meanwhile. If other replicas compete for the thread, they keep
-// it busy instead, and the batch waits for more commands and for longer (decision 119).
+// it busy instead, and the batch waits for more commands and for longer
+// (docs/decisions/raft.md#busy-groups).
 
 import type { Timers } from '../effects/effects.js';
 

@@ -1,4 +1,5 @@
-// Lets the groups of a saturated thread send their batches in rotation (decision 119).
+// Lets the groups of a saturated thread send their batches in rotation
+// (docs/decisions/raft.md#busy-groups).
 //
 // A batch costs as much as some tens of short commands. If each group sends as soon as it can, most
 // commands are in flight, and few are left to fill the next batches. So only a share of the groups

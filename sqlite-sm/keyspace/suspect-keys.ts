@@ -1,5 +1,5 @@
 // The keys of commands that were skipped because they threw. Other replicas may have executed
-// them, so the group compares these keys (docs/decisions/0098-failures-of-one-machine.md).
+// them, so the group compares these keys (docs/decisions/snapshots.md#local-failures).
 
 import { Buffer } from 'node:buffer';
 import type { NamedKey } from '../base/named-key.js';

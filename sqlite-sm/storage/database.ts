@@ -12,7 +12,7 @@
 //   snapshot copies the main file without opening it as a database, which locks do not prevent.
 //   When another thread writes (`isShared`), a second connection reads, and locking is normal.
 // - No memory mapping: the kernel reads far ahead for a mapped page, and counts it as resident
-//   memory (decision 23).
+//   memory (docs/decisions/storage.md#no-memory-mapping).
 
 import assert from 'node:assert/strict';
 import { type Connection, connect, Sqlite } from './driver.js';

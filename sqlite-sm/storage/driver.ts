@@ -7,7 +7,7 @@
 // package.json allows both versions under the name better-sqlite3. npm chooses by their `engines`,
 // so only Node.js 20 installs 12. A lockfile keeps that choice, so 13 is also listed under an
 // alias, which npm skips on Node.js 20. Our own lockfile makes newer versions skip 12
-// (decision 103).
+// (docs/decisions/runtime.md#sqlite-driver).
 
 import { createRequire } from 'node:module';
 import type BetterSqlite3 from 'better-sqlite3';

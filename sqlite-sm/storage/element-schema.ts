@@ -1,7 +1,8 @@
 // The tables that have a row for each element of a collection. schema.ts has the other tables.
 //
 // The first five types have a table each. All later ones share one, so a new type changes nothing
-// here (decision 89). A table with long elements becomes a view (disk/element-tails.ts).
+// here (docs/decisions/types.md#shared-table). A table with long elements becomes a view
+// (disk/element-tails.ts).
 
 import { codeOf, isLongCode } from '../base/type-codes.js';
 import { featuresAt } from '../base/versions.js';

@@ -2,7 +2,7 @@
 // at the end of a heap.
 //
 // Node.js has no call for that, but SQLite calls any function of a library as the entry point of
-// an extension. See docs/decisions/0061-memory-is-returned-to-the-system.md.
+// an extension. See docs/decisions/memory.md#returning-memory.
 
 import { type Connection, connect } from './driver.js';
 

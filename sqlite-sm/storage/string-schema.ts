@@ -1,4 +1,5 @@
-// How strings are stored once a group has the feature `coldStorage` (decision 111).
+// How strings are stored once a group has the feature `coldStorage`
+// (docs/decisions/storage.md#long-strings).
 //
 //   key_rows      the table `keys` of schema.ts, renamed, with two more columns
 //   string_tails  the bytes of a long string that are not in its row of `key_rows`

@@ -1,5 +1,5 @@
 // Divides a write-back that changes much of the data into transactions of a few megabytes, each of
-// which is synced while the next one is written (decision 88).
+// which is synced while the next one is written (docs/decisions/storage.md#large-write-backs).
 //
 // In one transaction all rows would go through a WAL of their size, and the kernel would then write
 // them in a burst, for which the log has to wait. The price: between the first part and the commit

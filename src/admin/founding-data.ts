@@ -1,4 +1,5 @@
-// What a founder has restored for `founding-from`, until it has an identity (decision 96).
+// What a founder has restored for `founding-from`, until it has an identity
+// (docs/decisions/cluster.md#founding).
 //
 //   DIR/founding-data/contents.json               written last
 //                     attempt-x1y2z3/group-1/     the files of a snapshot

@@ -1,4 +1,5 @@
-// Gets the data out of a replica whose snapshots and log do not yield all of it (decision 97).
+// Gets the data out of a replica whose snapshots and log do not yield all of it
+// (docs/decisions/snapshots.md#checks-at-startup).
 //
 // Each intact snapshot and each database that passes SQLite's check is continued with the intact
 // entries after it. The one that gets furthest is used. The replica's files are only read.

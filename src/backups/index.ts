@@ -1,4 +1,5 @@
-// Backups that a server takes by itself (docs/backup.md, decision 36).
+// Backups that a server takes by itself (docs/backup.md,
+// docs/decisions/backups.md#scheduled-backups).
 //
 //   server        launcher        a process for one job (`src/cli/backup-process.ts`)
 //   schedule.ts ── job ─▶ ──────▶ copies, verifies, removes old backups, runs the hook

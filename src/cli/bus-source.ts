@@ -1,5 +1,5 @@
 // The cluster as a scheduled backup reads it: over the bus, as a server. So users, passwords and
-// the certificates of clients do not matter (decision 36).
+// the certificates of clients do not matter (docs/decisions/backups.md#scheduled-backups).
 
 import {
   type Connection,

@@ -12,7 +12,7 @@
 //                              ◀   HMAC-SHA-256(bus secret, "holt identity" | nonce | cluster id)
 //
 // Releases before 0.3.0 want the password, in clear text and before they prove anything. It is sent
-// only if nothing shows that the cluster is newer (decision 35).
+// only if nothing shows that the cluster is newer (docs/decisions/security.md#joining).
 
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { SecureContextOptions } from 'node:tls';

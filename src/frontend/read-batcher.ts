@@ -1,4 +1,5 @@
-// Collects the simple reads of idle connections into batches, for one database (decision 73).
+// Collects the simple reads of idle connections into batches, for one database
+// (docs/decisions/requests.md#read-batches).
 //
 //   client 1   GET a ─────────────┐
 //   client 2   GET b │ GET c ─────┼─▶ one ReadBatch ─▶ confirmed ─▶ group/read-batch-runner.ts

@@ -1,4 +1,5 @@
-// Decides whether empty servers found a cluster or join one: pure functions (decision 96).
+// Decides whether empty servers found a cluster or join one: pure functions
+// (docs/decisions/cluster.md#founding).
 //
 //   all founders answer, and are empty ─▶ each agrees to the first ─▶ the first one founds
 //   a server has a cluster ─▶ its plan lists this disk ─▶ begin as that founder

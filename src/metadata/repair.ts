@@ -1,4 +1,5 @@
-// Restores the redundancy of groups: pure functions of the metadata and the reports (decision 70).
+// Restores the redundancy of groups: pure functions of the metadata and the reports
+// (docs/decisions/cluster.md#repair).
 
 import type { GroupRecord, PlacedReplica } from '../cluster/index.js';
 import type { MetadataStep } from './changes.js';

@@ -1,7 +1,7 @@
 // A new server takes over all replicas of a dead one, and may reuse its address.
 //
-// It gets new ids, so it never votes as its predecessor (decision 39). The old replicas stay
-// members until their successors vote, as in any other move.
+// It gets new ids, so it never votes as its predecessor (docs/decisions/cluster.md#empty-volumes).
+// The old replicas stay members until their successors vote, as in any other move.
 
 import type { ClusterMap, ServerRecord } from '../cluster/index.js';
 import type { MetadataStep } from './changes.js';

@@ -1,4 +1,5 @@
-// S3-compatible storage, with compression and encryption (decision 108).
+// S3-compatible storage, with compression and encryption
+// (docs/decisions/backups.md#object-storage).
 //
 // This folder imports nothing else of Holt, and is never loaded in a server's process.
 

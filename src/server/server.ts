@@ -315,7 +315,7 @@ export class Server {
     return new ServerThreads({
       identity,
       state: { ...this.#settings, map, secrets: secrets.values, certificateFiles },
-      // Not with the automatic number of threads (decision 87).
+      // Not with the automatic number of threads (docs/decisions/runtime.md#socket-threads).
       passesSockets: options.threads > 0,
       process: this.#process,
       view: this.#view,

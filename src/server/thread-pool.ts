@@ -1,4 +1,5 @@
-// Sizes Node's thread pool for the replicas that a server has when it starts (decision 62).
+// Sizes Node's thread pool for the replicas that a server has when it starts
+// (docs/decisions/runtime.md#thread-pool).
 
 /** For its log write, its next log segment, and a snapshot or a read of the log. */
 const threadsPerReplica = 3;

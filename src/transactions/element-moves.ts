@@ -1,5 +1,5 @@
 // Splits a command that moves or pops elements into one command for each of its keys, so that no
-// group has to send a whole collection (decision 47).
+// group has to send a whole collection (docs/decisions/transactions.md#element-moves).
 //
 // What happens to one key depends on the others, so the split is a guess. The groups try it in a
 // dry run, and their replies confirm it or lead to a better one:

@@ -1,5 +1,5 @@
 // Commands without keys in a transaction over several groups: DBSIZE, FLUSHDB, SCRIPT EXISTS and
-// the like (docs/decisions/0053-commands-about-all-keys-lock-all-slots.md).
+// the like (docs/decisions/transactions.md#keyless-commands).
 //
 // Each group runs its piece with all of its slots locked. The coordinator names the slots, and a
 // group that does not own them all defers the transaction. So no key is missed while slots move.

@@ -118,7 +118,8 @@ describe('Transactions over several groups', () => {
 
     before(async () => {
       cluster = await ClusterUnderTest.start({ hasElections: true, groupCount: 3 });
-      // A leader change can leave a prepared transaction in a snapshot (decision 44).
+      // A leader change can leave a prepared transaction in a snapshot
+      // (docs/decisions/backups.md#consistent-cuts).
       await cluster.spreadLeaders();
       server = cluster.server(1);
       transfers = new Transfers(server.basePort, accounts, 4);

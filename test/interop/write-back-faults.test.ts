@@ -1,4 +1,5 @@
-// A server is killed, or its disk fills, between two parts of a large write-back (decision 88).
+// A server is killed, or its disk fills, between two parts of a large write-back
+// (docs/decisions/storage.md#large-write-backs).
 
 import assert from 'node:assert/strict';
 import fs from 'node:fs';

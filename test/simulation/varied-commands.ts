@@ -1,5 +1,6 @@
 // What a `VariedClient` sends: settings of its connection, and pipelines that repeat one command.
-// Those are what read batches and runs take (decisions 73 and 76).
+// Those are what read batches and runs take (docs/decisions/requests.md#read-batches and
+// docs/decisions/requests.md#runs).
 
 import { limits } from '../../src/options/limits.js';
 import type { ConnectionModel } from '../checkers/connection-model.js';

@@ -26,7 +26,8 @@ describe('The SQLite driver', () => {
 
   it('is not built from the lockfile where version 13 runs', () => {
     const { engines } = packages['node_modules/better-sqlite3'];
-    assert.equal(engines.node, '<22.14 || >=23 <23.6', 'Restore the range: see decision 103');
+    const advice = 'Restore the range: see docs/decisions/runtime.md#sqlite-driver';
+    assert.equal(engines.node, '<22.14 || >=23 <23.6', advice);
   });
 
   it('is refused before it can crash a Node.js that is too old for it', () => {

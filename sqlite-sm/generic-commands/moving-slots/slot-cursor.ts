@@ -1,4 +1,4 @@
-// The cursor of a SCAN in slot order (docs/decisions/0117-scans-in-slot-order.md).
+// The cursor of a SCAN in slot order (docs/decisions/cluster.md#scans).
 //
 //   bit 52: 1 │ slot, 14 bits │ position in the slot, 24 bits │ 14 zeros
 //

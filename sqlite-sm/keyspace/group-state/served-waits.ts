@@ -1,4 +1,5 @@
-// The replies to blocking commands that a leader has logged on behalf of a proxy (decision 84).
+// The replies to blocking commands that a leader has logged on behalf of a proxy
+// (docs/decisions/requests.md#blocking-commands).
 //
 // Such a record has the proxy's session and the number of the wait, plus `waitNumberBase`. The
 // leader may log it several times, and it runs until it finds something. That reply is kept, so

@@ -1,5 +1,5 @@
-// The state of two groups about slots that move from one to the other. docs/decisions/0026 has the
-// procedure.
+// The state of two groups about slots that move from one to the other.
+// docs/decisions/cluster.md#slot-moves has the procedure.
 //
 //   source   owned ──hand over──▶ outgoing ──the target has them──▶ purged
 //              ▲                     └────── the target has refused ──┐

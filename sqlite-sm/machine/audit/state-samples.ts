@@ -6,7 +6,7 @@
 //
 // Which entries and which keys follows from the stamps and the state, so all replicas choose the
 // same without being told. A sample takes about a millisecond, and the samples come by every key in
-// time (docs/decisions/0030-samples-of-the-state.md).
+// time (docs/decisions/snapshots.md#state-samples).
 //
 // Large collections are kept, which costs nothing, and hashed bit by bit afterwards.
 // Collections that are not in memory are fetched, while later entries are applied.

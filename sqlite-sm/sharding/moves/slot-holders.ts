@@ -1,8 +1,9 @@
 // Which group has the keys of a slot, when the states of the groups are of different moments.
 //
-// As in the procedure itself, the group that gets the slots decides (decision 26): what a group
-// owns counts more than what another has handed over. Where several have a slot, the last one has
-// the highest counter, because `finish-move` raises it above that of the source.
+// As in the procedure itself, the group that gets the slots decides
+// (docs/decisions/cluster.md#slot-moves): what a group owns counts more than what another has
+// handed over. Where several have a slot, the last one has the highest counter, because
+// `finish-move` raises it above that of the source.
 
 import { slotCount } from '../../base/slot.js';
 import type { SlotRange } from '../../base/slot-ranges.js';

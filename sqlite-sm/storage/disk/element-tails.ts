@@ -1,4 +1,5 @@
-// Keeps most bytes of long elements in a rowid table (decision 114). For streams:
+// Keeps most bytes of long elements in a rowid table (docs/decisions/storage.md#long-elements). For
+// streams:
 //
 //   stream_entries_rows   the table of ../element-schema.ts, renamed, with the column `tail`
 //   stream_entries_tails  the bytes that follow a row's value, or its name if the value is empty

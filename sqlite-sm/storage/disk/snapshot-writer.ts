@@ -13,7 +13,7 @@
 //
 // Meanwhile checkpoints go on at the usual intervals, started from here. Pages that a checkpoint
 // would overwrite, and that are not copied yet, are copied first (`keep`). So the WAL does not grow
-// longer than at other times (docs/decisions/0012-checkpoints-go-on-while-copying.md).
+// longer than at other times (docs/decisions/snapshots.md#checkpoints).
 //
 // No other program may write the main file. Its time of modification is compared before each
 // checkpoint and at the end, because a copy of a file that was changed is not a snapshot.

@@ -1,4 +1,5 @@
-// The cluster as the uploader reaches it: over the bus, like a scheduled backup (decision 36).
+// The cluster as the uploader reaches it: over the bus, like a scheduled backup
+// (docs/decisions/backups.md#scheduled-backups).
 
 import { join } from 'node:path';
 import { nodeFiles, nodeTimers, type PeerAddress, segmentPath } from '../../../raft/internal.js';

@@ -1,4 +1,5 @@
-// `holt import` for CSV and JSON files (docs/loading.md, decision 122). The file is read once:
+// `holt import` for CSV and JSON files (docs/loading.md, docs/decisions/tools.md#the-loader). The
+// file is read once:
 //
 //   input.ts ─▶ encoding.ts ─┬─▶ csv/ or json/ ─▶ load-rows.ts ─▶ writer.ts
 //                            └─▶ load-export.ts

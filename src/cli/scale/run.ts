@@ -1,5 +1,5 @@
 // `holt cluster scale`: shows a plan, asks, records it as one change, and waits for the cluster to
-// carry it out. See docs/decisions/0115-scaling-is-one-change.md.
+// carry it out. See docs/decisions/cluster.md#scaling.
 
 import { slotCount } from '../../../sqlite-sm/internal.js';
 import { AdminError } from '../../cluster/index.js';

@@ -1,7 +1,8 @@
 // Creates a cluster of one server that grows to three replicas as others join.
 //
 // A server that has lost its disk looks like a new one, and must not create a second cluster at the
-// address of the first (decisions 39 and 70).
+// address of the first (docs/decisions/cluster.md#empty-volumes and
+// docs/decisions/cluster.md#repair).
 
 import fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';

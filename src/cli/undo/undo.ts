@@ -1,5 +1,5 @@
 // The two steps of an undo: comparing a past state with a running cluster, and writing the
-// difference. The reasons are in docs/decisions/0107-undo-is-an-ordinary-client.md.
+// difference. The reasons are in docs/decisions/backups.md#undo.
 
 import { join } from 'node:path';
 import { readSnapshotCatalog, type SlotRange, SnapshotKeys } from '../../../sqlite-sm/internal.js';

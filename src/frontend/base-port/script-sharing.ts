@@ -1,5 +1,5 @@
 // Makes the scripts that clients send with EVAL known to all groups, so that EVALSHA and SCRIPT
-// EXISTS find them at any base port (docs/decisions/0052-eval-shares-its-script.md).
+// EXISTS find them at any base port (docs/decisions/scripts.md#sharing-scripts).
 //
 // The script goes on each link ahead of the client's later commands. The reply to EVAL waits until
 // the groups have it, but not for a group that is down.

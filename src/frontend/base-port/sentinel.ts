@@ -1,7 +1,8 @@
 // Which server the clients of Redis Sentinel are sent to, and the messages when that changes.
 //
 // Any server would do, so all name the one that leads the metadata group: they agree on it, and it
-// is replaced when it is lost and not otherwise. docs/decisions/0038 has the alternatives.
+// is replaced when it is lost and not otherwise. docs/decisions/requests.md#sentinel has the
+// alternatives.
 //
 //   a leader is known ──lost──▶ electing ──too long──▶ this server, while its groups have leaders
 //           ▲                      │               └─▶ none: clients are sent away

@@ -9,9 +9,10 @@
 // the way. A client whose time is up while its command is in the log waits for that first: it may
 // have got something.
 //
-// The command also goes into the log directly behind a write that may serve it (decision 84). At a
-// replica port the queue asks for that. A proxy delegates the command to the leader, and has to
-// recall it before it can end the wait or log the command itself.
+// The command also goes into the log directly behind a write that may serve it
+// (docs/decisions/requests.md#blocking-commands). At a replica port the queue asks for that. A
+// proxy delegates the command to the leader, and has to recall it before it can end the wait or log
+// the command itself.
 //
 // Null is an answer about the state like any other. The server that gives it may have been
 // replaced as leader, or be a proxy whose leader has not called yet, so a read confirms it.

@@ -1,4 +1,4 @@
-// Postpones snapshots while a longer log costs little (decisions 64 and 113).
+// Postpones snapshots while a longer log costs little (docs/decisions/snapshots.md#scheduling).
 //
 // A snapshot copies the whole state. What it saves is disk space, and the time to apply the log
 // after a power loss. Long values fill the log quickly and are applied quickly, so with them it

@@ -7,7 +7,7 @@
 // commands of clients.
 //
 // The leader uses its clock only to find that there is something to do. The keys to be deleted are
-// chosen when the entry is applied, by its stamp (docs/decisions/0010-expiry-by-the-stamp.md).
+// chosen when the entry is applied, by its stamp (docs/decisions/memory.md#expiry).
 
 import type { Timers } from '../../../raft/internal.js';
 import {

@@ -1,4 +1,5 @@
-// What a start makes sure of before it replaces live.db or takes part in its group (decision 97).
+// What a start makes sure of before it replaces live.db or takes part in its group
+// (docs/decisions/snapshots.md#checks-at-startup).
 // A check that fails throws `RaftError`. Files are read in the background, so health checks and
 // other replicas are served meanwhile.
 

@@ -1,5 +1,6 @@
-// Background checks of a replica's data (decisions 30 and 58): samples, which the metadata group
-// compares with those of the other replicas, and the comparison of live.db with memory.
+// Background checks of a replica's data (docs/decisions/snapshots.md#state-samples and
+// docs/decisions/snapshots.md#scrubbing): samples, which the metadata group compares with those of
+// the other replicas, and the comparison of live.db with memory.
 
 import type { Clock, ReplicaId } from '../../../raft/internal.js';
 import type { SqliteStateMachine } from '../../../sqlite-sm/internal.js';

@@ -1,4 +1,5 @@
-// Keeps a damaged live.db out of snapshots, and has it rebuilt (decision 49).
+// Keeps a damaged live.db out of snapshots, and has it rebuilt
+// (docs/decisions/snapshots.md#checking-snapshots).
 //
 //   damage found ─▶ marker removed ─▶ this replica restarts ─▶ live.db from a snapshot and the log
 //

@@ -1,7 +1,8 @@
 // The clients of one proxy that wait for keys of this group.
 //
 // The leader calls a client when there is something for it, and the proxy then sends its command.
-// If the proxy has delegated the wait, the leader logs the command itself (decision 84):
+// If the proxy has delegated the wait, the leader logs the command itself
+// (docs/decisions/requests.md#blocking-commands):
 //
 //   wait ─▶ delegated ──an attempt finds something──▶ reply
 //              │  └──the leader cannot log it, or it fails──▶ call, and the proxy recalls it

@@ -1,4 +1,4 @@
-// How much of the time a slot move may work (docs/decisions/0118-moves-yield-to-clients.md).
+// How much of the time a slot move may work (docs/decisions/cluster.md#pace-of-moves).
 //
 // While the group has clients, the move alternates between work and rest, and compares their
 // rate in the two. That shows what it costs them, whichever resource is the limit.

@@ -1,5 +1,5 @@
 // Moves slots of this group to others, while this replica leads it.
-// docs/decisions/0026-the-log-of-the-target-decides.md has the procedure and what may go wrong.
+// docs/decisions/cluster.md#slot-moves has the procedure and what may go wrong.
 //
 //   tasks ─▶ some slots at a time:  begin ─▶ copy ─▶ changes ─▶ hand over ─▶ last changes ─▶ finish
 //   what an earlier leader has handed over: the target is asked first

@@ -1,5 +1,6 @@
-// The coordinator's side of element moves (decision 47): it compares the guesses of a batch with
-// the replies of the dry runs, and says which groups have to try corrected parts.
+// The coordinator's side of element moves (docs/decisions/transactions.md#element-moves): it
+// compares the guesses of a batch with the replies of the dry runs, and says which groups have to
+// try corrected parts.
 //
 // The first wrong guess of a dry run has seen the true state, so each dry run confirms more of the
 // batch. Transactions that are not confirmed in the end are deferred.

@@ -1,5 +1,5 @@
 // The coordinator pauses between batches, so that each transaction is in the snapshots of all its
-// groups or of none: a consistent cut (decision 44).
+// groups or of none: a consistent cut (docs/decisions/backups.md#consistent-cuts).
 //
 //   a replica of each group joins ─▶ no batch starts ─▶ all commits are acknowledged ─▶ `go`
 //   ─▶ each fixes its snapshot, and leaves ─▶ batches resume

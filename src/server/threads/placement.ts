@@ -15,8 +15,9 @@ export interface Machine {
 }
 
 /**
- * The main thread and one for each group, but none for sockets (decision 87). A quarter of the
- * cores is left to SQLite, log writes and garbage collection.
+ * The main thread and one for each group, but none for sockets
+ * (docs/decisions/runtime.md#socket-threads). A quarter of the cores is left to SQLite, log writes
+ * and garbage collection.
  */
 export function automaticThreads({ cores, memoryBytes }: Machine, groupCount: number): number {
   if (cores < coresMin || groupCount <= 1) return 1;

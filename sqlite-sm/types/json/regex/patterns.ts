@@ -1,5 +1,5 @@
 // The regular expressions of one command, or of one document that a search reads. Each is paid for
-// once, before it is compiled. Decision 99 has the reasons.
+// once, before it is compiled. docs/decisions/scripts.md#regular-expressions has the reasons.
 
 import type { Buffer } from 'node:buffer';
 import type { Budget } from '../../../base/budget.js';

@@ -4,7 +4,8 @@
 // version, sorting algorithm or arithmetic. Others read keys that are excluded. Such a
 // command is dropped, and the keys that it writes become stale. So does every key that a later
 // command computes from a stale one. A stale key is then read from the source, and gets that value
-// when the stream has reached the offset at which it was read. Decision 82 has the reasons.
+// when the stream has reached the offset at which it was read.
+// docs/decisions/migration.md#undefined-results has the reasons.
 
 import {
   dependsOnModuleVersion,

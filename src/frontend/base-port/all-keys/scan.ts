@@ -1,4 +1,4 @@
-// SCAN at a base port (docs/decisions/0117-scans-in-slot-order.md).
+// SCAN at a base port (docs/decisions/cluster.md#scans).
 //
 //   id order, one group after the other ──slots have moved──▶ slot order, from the beginning
 //                                       ◀──a leader is too old for it──
