@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ClusterUnderTest, runHolt } from './cluster-under-test.js';
-import { eventually } from './eventually.js';
+import { within } from './eventually.js';
 import { type OracleName, RedisOracle } from './redis-oracle.js';
 import { RespConnection } from './resp-connection.js';
 
@@ -193,7 +193,9 @@ describe('Values at the boundaries of encodings', () => {
   }
 
   async function assertReplicated(replicas = servers): Promise<void> {
-    await eventually(
+    // Three snapshots take over a minute beside other tests.
+    await within(
+      240_000,
       'the replicas are current',
       async () => (await holt.call('HOLT', 'WAIT-FOLLOWERS', 1000)) === replicas.length,
     );

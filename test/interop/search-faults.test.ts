@@ -14,7 +14,7 @@ describe('Search on one server [slow]', () => {
     const server = searching.cluster.server(1);
     const directory = join(server.groupDirectory, 'search');
     // So many tags fill a segment.
-    const tagsOf = (at: number) => Array.from({ length: 1000 }, (_, each) => `${at}x${each}`);
+    const tagsOf = (at: number) => Array.from({ length: 2000 }, (_, each) => `${at}x${each}`);
     await fill(searching.holt, 300, (at) => ['n', at, 'tags', tagsOf(at).join()]);
     assert.equal(await totalOf(searching.holt), 300);
     let names: string[] = [];

@@ -1,9 +1,8 @@
-// FT.DICTDUMP and FT.SYNDUMP. A part is the JSON of the list's words.
+// FT.DICTDUMP and FT.SYNDUMP. A part has a line for each word, and one for each synonym's group.
 
 import type { Reply } from '../../../resp/internal.js';
 import { type Bytes, bufferOf } from '../base/bytes.js';
 import { EncodedElements } from '../base/encoded-elements.js';
-import { readMembership } from '../text/synonyms.js';
 import type { CatalogCall } from './call.js';
 
 export function dictionaryCall([, name]: readonly Bytes[]): CatalogCall {
@@ -11,11 +10,11 @@ export function dictionaryCall([, name]: readonly Bytes[]): CatalogCall {
     kind: 'catalog',
     index: undefined,
     answer() {
-      return JSON.stringify(this.group!.dictionaryOf(name!)?.words ?? []);
+      return partOf(this.group!.dictionaryOf(name!)?.words);
     },
     *merge([part], protocol) {
       const words = new EncodedElements(protocol);
-      for (const word of wordsOf(part!)) {
+      for (const word of linesOf(part!)) {
         words.add(bufferOf(word));
         yield;
       }
@@ -29,26 +28,30 @@ export function synonymsCall([, index]: readonly Bytes[]): CatalogCall {
     kind: 'catalog',
     index,
     answer() {
-      return JSON.stringify(this.group!.synonyms?.list.words ?? []);
+      return partOf(this.group!.synonyms?.list.words);
     },
     *merge([part], protocol) {
-      const items = wordsOf(part!);
+      const lines = linesOf(part!);
       const pairs = new EncodedElements(protocol);
-      let groups: Reply[] = [];
-      for (const [at, item] of items.entries()) {
-        const [word, group] = readMembership(item);
-        groups.push(bufferOf(group));
-        yield;
-        if (at + 1 < items.length && readMembership(items[at + 1]!)[0] === word) continue;
+      for (let next = lines.next().value; next !== undefined; ) {
+        const word: Bytes = next;
+        const groups: Reply[] = [];
+        for (; next === word; next = lines.next().value) {
+          groups.push(bufferOf(lines.next().value!));
+          yield;
+        }
         pairs.add(bufferOf(word));
         pairs.add(groups);
-        groups = [];
       }
       return pairs.reply('map');
     },
   };
 }
 
-function wordsOf(part: Reply): Bytes[] {
-  return JSON.parse(String(part)) as Bytes[];
+function partOf(words: readonly Bytes[] = []): Reply {
+  return words.join('\n');
+}
+
+function* linesOf(part: Reply): Generator<Bytes, undefined> {
+  for (const [line] of String(part).matchAll(/[^\n]+/g)) yield line;
 }

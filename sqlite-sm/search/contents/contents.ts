@@ -52,7 +52,7 @@ export interface ContentsOptions {
 /** These bound the time that an array of a segment takes to grow, and what a crash loses. */
 export const segmentBytesMax = 32 * 1024 * 1024;
 const trimmedBytesMin = 256 * 1024;
-const segmentTermsMax = 250_000;
+const segmentTermsMax = 500_000;
 const columnValuesMax = 2 * segmentDocumentsMax;
 const lengthScale = 2 ** 64;
 

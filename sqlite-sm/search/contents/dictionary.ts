@@ -27,7 +27,7 @@ function isSorted(space: number): boolean {
 }
 
 /** New terms are sorted once they have so many bytes. */
-const unsortedBytesMax = 4096;
+const unsortedBytesMax = 8192;
 /** So many bytes of terms are hashed between two yields while the table grows. */
 const rehashedBytes = 32 * 1024;
 /** The bits of a table's entry that have a term plus one. The others are those of its hash. */

@@ -37,6 +37,8 @@ const stepsPerSlowlyStemmedByte = 2;
 const unknown = 0;
 const noStem = -1;
 const stopWord = -2;
+/** It is no stop word, and no field has needed its stem so far. */
+const notStemmed = -3;
 
 /** The key by which a value of a text or tag field is sorted. */
 export function sortKeyOf({ isSortable, isUnnormalized }: Field, value: Bytes): Bytes {
@@ -50,6 +52,7 @@ export class SegmentWriter {
   readonly #definition: IndexDefinition;
   readonly #graphs: GraphsByField;
   readonly #stopWords: ReadonlySet<Bytes>;
+  #stopWordBytesMax = 0;
   readonly #terms: DocumentTerms;
   readonly #words = new Words();
   /** By the term of a word: its stem in the language of the index. */
@@ -67,6 +70,9 @@ export class SegmentWriter {
     this.segment = segment;
     this.#definition = definition;
     this.#stopWords = stopWordsOf(definition);
+    for (const { length } of this.#stopWords) {
+      this.#stopWordBytesMax = Math.max(this.#stopWordBytesMax, length);
+    }
     this.#terms = new DocumentTerms(definition);
   }
 
@@ -198,8 +204,7 @@ export class SegmentWriter {
       if (!words.next()) return false;
       if (words.length === 0) return true;
       const word = dictionary.add(spaces.word, words.bytes, words.length);
-      const usualStem = this.#usualStemOf(word);
-      if (usualStem === stopWord && !words.isCharacter) continue;
+      if (this.#isStopWord(word) && !words.isCharacter) continue;
       this.#addOccurrence(word, tokenBits.word, at, frequency);
       this.#length += frequency;
       if (words.isCharacter) {
@@ -208,7 +213,7 @@ export class SegmentWriter {
       }
       if (field.phonetic !== undefined) this.#addVariant(soundOf(words.word) ?? '', at, frequency);
       if (field.isUnstemmed) continue;
-      const stem = isUsual ? usualStem : this.#stemOf(dictionary.terms.at(word), language);
+      const stem = isUsual ? this.#usualStemOf(word) : this.#stemOf(words.word, language);
       if (stem !== noStem) this.#addOccurrence(stem - 1, 0, at, frequency);
     } while (!this.#isPauseDueAfter(words.length));
     return true;
@@ -220,12 +225,18 @@ export class SegmentWriter {
     this.#addOccurrence(this.segment.dictionary.addText(spaces.stem, text), 0, field, frequency);
   }
 
-  #usualStemOf(word: number): number {
+  #isStopWord(word: number): boolean {
     if (word >= this.#stems.length) this.#stems = grown(this.#stems, word + 1);
     if (this.#stems[word] === unknown) {
-      const text = this.segment.dictionary.terms.at(word);
-      const isStopWord = this.#stopWords.has(text);
-      this.#stems[word] = isStopWord ? stopWord : this.#stemOf(text, this.#definition.language);
+      const isShort = this.#words.length <= this.#stopWordBytesMax;
+      this.#stems[word] = isShort && this.#stopWords.has(this.#words.word) ? stopWord : notStemmed;
+    }
+    return this.#stems[word] === stopWord;
+  }
+
+  #usualStemOf(word: number): number {
+    if (this.#stems[word] === notStemmed) {
+      this.#stems[word] = this.#stemOf(this.#words.word, this.#definition.language);
     }
     return this.#stems[word]!;
   }

@@ -55,9 +55,14 @@ export class SortedTerms {
     const entries = this.#entries;
     for (let left = added.length; left > 0; left--) {
       const term = added[left - 1]!;
-      const rank = this.#rankOf(bytes, offsets[term]!, offsets[term + 1]!, 0, end);
+      const head = headOf(bytes, offsets[term]!, offsets[term + 1]!);
+      // The entries just before `end` have to be moved anyway, so reading them is cheap.
+      let step = 64;
+      while (step < end && entries[2 * (end - step)]! >= head) step *= 2;
+      const low = Math.max(0, end - step);
+      const rank = this.#rankOf(bytes, offsets[term]!, offsets[term + 1]!, low, end);
       if (rank < end) entries.copyWithin(2 * (rank + left), 2 * rank, 2 * end);
-      entries[2 * (rank + left) - 2] = headOf(bytes, offsets[term]!, offsets[term + 1]!);
+      entries[2 * (rank + left) - 2] = head;
       entries[2 * (rank + left) - 1] = term;
       end = rank;
     }

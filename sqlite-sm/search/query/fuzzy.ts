@@ -74,7 +74,8 @@ export class FuzzyPattern implements Pattern {
         target[nextStart - 1]!++;
         return nextStart;
       }
-      const next = this.#expected(count, packed(bytes, start + characterStart, start + nextStart));
+      const replaced = packed(bytes, start + characterStart, start + nextStart);
+      const next = this.#expected(this.#stateAt(count, this.#distance), count, replaced);
       if (next !== noCharacter) return this.#complete(count, next, target, characterStart);
     }
     return -1;
@@ -82,23 +83,32 @@ export class FuzzyPattern implements Pattern {
 
   /** Appends the character and the least rest of a match. No edit is left. Returns the length. */
   #complete(count: number, first: number, target: Uint8Array, length: number): number {
-    for (let character = first; ; character = this.#expected(count, noCharacter)) {
-      for (let shift = (31 - Math.clz32(character | 1)) & ~7; shift >= 0; shift -= 8) {
-        target[length++] = character >>> shift;
-      }
-      this.#step(count++, character);
-      if (this.#accepts(count)) return length;
+    const characters = this.#characters;
+    const end = this.#length + this.#distance;
+    let bits = this.#stateAt(count, this.#distance);
+    for (let character = first; ; character = this.#expected(bits, count, noCharacter)) {
+      length = unpack(character, target, length);
+      bits &= this.#bitsOf(count++, character);
+      const furthest = count + 31 - Math.clz32(bits);
+      if (furthest < end && (bits & (bits - 1)) !== 0) continue;
+      for (let at = furthest; at < end; at++) length = unpack(characters[at]!, target, length);
+      return length;
     }
   }
 
-  /** The least character above the given one that needs no further edit. */
-  #expected(count: number, above: number): number {
+  /** The bits of a state that expect this character. */
+  #bitsOf(count: number, character: number): number {
+    let bits = 0;
+    for (let bit = 2 * this.#distance; bit >= 0; bit--) {
+      if (this.#characters[count + bit] === character) bits |= 1 << bit;
+    }
+    return bits;
+  }
+
+  /** The least character above the given one that one of the bits expects. */
+  #expected(bits: number, count: number, above: number): number {
     let least = noCharacter;
-    for (
-      let bits = this.#stateAt(count, this.#distance), at = count;
-      bits !== 0;
-      bits >>= 1, at++
-    ) {
+    for (let at = count; bits !== 0; bits >>= 1, at++) {
       const character = this.#characters[at]!;
       const isLess = least === noCharacter || character < least;
       if ((bits & 1) !== 0 && character > above && isLess) least = character;
@@ -110,10 +120,7 @@ export class FuzzyPattern implements Pattern {
   #step(count: number, character: number): boolean {
     const distance = this.#distance;
     const states = this.#states;
-    let equal = 0;
-    for (let bit = 0; bit <= 2 * distance; bit++) {
-      if (this.#characters[count + bit] === character) equal |= 1 << bit;
-    }
+    const equal = this.#bitsOf(count, character);
     const inWord = (1 << Math.min(this.#length + distance - count, 2 * distance + 1)) - 1;
     let state = 0;
     let edited = 0;
@@ -148,4 +155,12 @@ function packed(bytes: Uint8Array, start: number, end: number): number {
   let character = 0;
   for (let at = start; at < end; at++) character = (character << 8) | bytes[at]!;
   return character >>> 0;
+}
+
+/** Returns the position behind it. */
+function unpack(character: number, target: Uint8Array, at: number): number {
+  for (let shift = (31 - Math.clz32(character | 1)) & ~7; shift >= 0; shift -= 8) {
+    target[at++] = character >>> shift;
+  }
+  return at;
 }

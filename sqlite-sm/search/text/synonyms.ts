@@ -11,7 +11,7 @@ export interface Synonyms {
   usedCount: number;
 }
 
-/** The item of a `WordList` which says that the word, which has no newline, is in the group. */
+/** The item of a `WordList` which says that the word is in the group. Neither has a newline. */
 export function membership(word: Bytes, group: Bytes): Bytes {
   return `${word}\n${group}`;
 }
