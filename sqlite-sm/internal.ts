@@ -42,6 +42,7 @@ export {
 export { leftOutReply } from './keyspace/group-state/left-out.js';
 export { readSnapshotCatalog, readSnapshotFeeds } from './keyspace/group-state/snapshot-state.js';
 export { readHold } from './keyspace/group-state/two-phase-records.js';
+export { isValidTerm, termBytesMax } from './keyspace/group-state/word-lists.js';
 export type { QuickSample } from './machine/audit/state-samples.js';
 export { convertToSnapshot } from './machine/inspect.js';
 export { openPayload } from './rdb/footer.js';

@@ -12,6 +12,7 @@ import {
   type IndexDefinition,
   indexChanged,
   indexExists,
+  isValidTerm,
   lowerCaseOfBytes,
   membership,
   needsExtensions,
@@ -20,6 +21,7 @@ import {
   parseCreate,
   SearchError,
   type Task,
+  termBytesMax,
   unknownIndex,
   type WordChange,
   withFields,
@@ -39,7 +41,6 @@ interface Wish {
 type Parse = (args: Arguments, newId: string) => Wish;
 
 const nameBytesMax = 1024;
-const wordBytesMax = 256;
 const wordCountMax = 10_000;
 const triesMax = 10;
 /** Redis has a capital I only here, and Redis OM for .NET compares the text. */
@@ -165,9 +166,9 @@ function takeWords(args: Arguments): string[] {
 }
 
 function checkedWord(word: string): string {
-  if (word !== '' && word.length <= wordBytesMax && !word.includes('\n')) return word;
+  if (isValidTerm(word)) return word;
   throw new SearchError(
-    `A term, group or dictionary needs 1 to ${wordBytesMax} bytes and no newline`,
+    `A term, group or dictionary needs 1 to ${termBytesMax} bytes and no newline`,
   );
 }
 

@@ -11,7 +11,7 @@ import { eventually } from './eventually.js';
 import { RespConnection } from './resp-connection.js';
 import { ask, fill } from './search-fixture.js';
 
-/** Enough for a graph. A segment is saved when it has 250,000 terms. */
+/** Enough for a graph. That release saves a segment when it has 250,000 terms. */
 const [documentCount, tagsPerDocument] = [1100, 250];
 const schema = 'n NUMERIC tags TAG v VECTOR HNSW 6 TYPE FLOAT32 DIM 4 DISTANCE_METRIC L2';
 

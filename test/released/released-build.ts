@@ -37,6 +37,8 @@ const commits = {
   '0.16.0': 'a2542ec733749e9f9149873712de3b23a26c9b5d',
   /** Apply version 17. */
   '0.17.0': '9a97c1afd5edc9b600e789bd880356c9a35af86c',
+  /** Apply version 19. */
+  '0.19.0': '84c17f7a6dda65fde562cdb1b7b0ce356edc9994',
 };
 
 type Release = keyof typeof commits;
@@ -49,6 +51,7 @@ const bundledWithTypes: readonly Release[] = [
   '0.15.0',
   '0.16.0',
   '0.17.0',
+  '0.19.0',
 ];
 const folders = ['lua', 'resp', 'raft', 'sqlite-sm', 'src', 'scripts'];
 const root = resolve(import.meta.dirname, '../../..');

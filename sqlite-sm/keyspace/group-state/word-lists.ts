@@ -14,6 +14,13 @@ export interface WordList {
   readonly bytes: number;
 }
 
+export const termBytesMax = 256;
+
+/** Also for the name of a dictionary or of a synonym group. */
+export function isValidTerm(term: string): boolean {
+  return term !== '' && term.length <= termBytesMax && !term.includes('\n');
+}
+
 /** The number of words that are less than this one. */
 export function rankOf(words: readonly string[], word: string): number {
   let [low, high] = [0, words.length];

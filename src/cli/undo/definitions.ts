@@ -125,9 +125,9 @@ const writers: Readonly<Record<Definition['kind'], Writer>> = {
     const [, ...aliases] = await readIndex(holt, db, name);
     const refusal = await repairIndex(holt, { db, name, args, kind: 'different value' });
     if (refusal !== undefined) return refusal;
+    await holt.callAll(aliases.map((alias) => ['FT.ALIASUPDATE', alias.name, name].map(bytesOf)));
     const loss = await addSynonyms(holt, { db, name }, synonyms);
     if (loss) report.add('failed', subjectOf({ kind: 'synonym list', db, name }), loss);
-    await holt.callAll(aliases.map((alias) => ['FT.ALIASUPDATE', alias.name, name].map(bytesOf)));
     return undefined;
   },
   async 'synonym list'(holt, { definition }) {

@@ -78,7 +78,11 @@ export async function repairIndex(
 ): Promise<string | undefined> {
   const { db, name, kind, args } = difference;
   if (kind === 'missing synonyms') {
-    const refusal = await addSynonyms(holt, difference, difference.synonyms!);
+    // If the name is an alias, another index would get them for good.
+    const exists = (await listIndexes(holt, [db])).some((index) => index.name === name);
+    const refusal = exists
+      ? await addSynonyms(holt, difference, difference.synonyms!)
+      : 'Holt has no index of this name';
     return refusal && `left out synonyms of the ${indexText(difference)}: ${refusal}`;
   }
   if (kind !== 'missing') {

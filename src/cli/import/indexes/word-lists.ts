@@ -2,7 +2,7 @@
 //
 // These functions change the selected database. Each command may be sent twice.
 
-import { readMembership } from '../../../../sqlite-sm/internal.js';
+import { isValidTerm, readMembership } from '../../../../sqlite-sm/internal.js';
 import type { RawReply } from '../../../cluster/index.js';
 import { DirectoryError } from '../../../disk/index.js';
 import type { Caller } from '../follow/groups.js';
@@ -59,14 +59,17 @@ async function dump(holt: Caller, command: string, { db, name }: IndexName): Pro
   const reply = await attempt(holt, db, command, name);
   if (!(reply instanceof Error)) return reply;
   // A cluster of an earlier release has none.
-  if (reply.code === 'ERR' && !reply.message.includes('Timeout')) return [];
+  if (/is not supported|unknown command|does not know/.test(reply.message)) return [];
   throw new DirectoryError(`Holt refuses ${command}: ${reply.message}`);
 }
 
-function inChunks(head: readonly string[], terms: readonly string[]): string[][] {
-  return Array.from({ length: Math.ceil(terms.length / termsPerCommand) }, (_, at) =>
+/** A command with an invalid term is refused as a whole, so one of them is sent alone. */
+function inChunks(head: readonly string[], all: readonly string[]): string[][] {
+  const [terms, invalid] = [all.filter(isValidTerm), all.find((term) => !isValidTerm(term))];
+  const commands = Array.from({ length: Math.ceil(terms.length / termsPerCommand) }, (_, at) =>
     head.concat(terms.slice(at * termsPerCommand, (at + 1) * termsPerCommand)),
   );
+  return invalid === undefined ? commands : [...commands, [...head, invalid]];
 }
 
 async function sendAll(holt: Caller, db: number, commands: readonly string[][]) {

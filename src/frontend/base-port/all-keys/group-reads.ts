@@ -77,13 +77,13 @@ export class GroupReads {
   /** If a group replies with an error, the client gets it, and `done` is not called. */
   ask(
     groups: readonly number[],
-    args: readonly Buffer[],
+    args: readonly Buffer[] | ((at: number) => readonly Buffer[]),
     done: (replies: readonly GroupReply[]) => void,
   ): void {
     const replies: GroupReply[] = [];
     let left = groups.length;
     for (const [at, group] of groups.entries()) {
-      this.#send(group, args, (reply) => {
+      this.#send(group, typeof args === 'function' ? args(at) : args, (reply) => {
         replies[at] = reply;
         if (--left > 0) return;
         const error = replies.map((each) => each.reply).find(isErrorReply);

@@ -3,7 +3,7 @@
 
 import { type Reply, withoutBulks } from '../../../../resp/internal.js';
 import { keySlot, type SlotRange, slotCount, slotsIn } from '../../../../sqlite-sm/internal.js';
-import { countSlots, type GroupReads } from './group-reads.js';
+import { countSlots, type GroupReads, probe } from './group-reads.js';
 
 export function listKeys(reads: GroupReads, args: readonly Buffer[]): void {
   const lists: Reply[] = [];
@@ -38,7 +38,9 @@ export function countKeys(reads: GroupReads, args: readonly Buffer[], also: numb
   reads.withOwners((owners) => {
     const others = also.filter((group) => reads.view.group(group) !== undefined);
     const groups = [...new Set([...owners, ...others])];
-    reads.ask(groups, args, (answers) => {
+    // The client's command counts once in the statistics.
+    const argsAt = (at: number) => (at === 0 && also.length === 0 ? args : probe);
+    reads.ask(groups, argsAt, (answers) => {
       if (reads.onlySlot !== undefined) return reads.answer(answers[0]!.reply);
       const ranges = answers.flatMap(({ slots }) => slots);
       const missing = slotsIn(ranges).indexOf(0);

@@ -1,0 +1,52 @@
+// What release 0.19.0 cannot apply is refused until all servers are upgraded.
+
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { releasedBuild } from '../released/released-build.js';
+import { ClusterUnderTest, mainPath } from './cluster-under-test.js';
+import { eventually } from './eventually.js';
+import { RespConnection } from './resp-connection.js';
+
+const newWrites = [
+  'FT.SYNUPDATE i g lamp light',
+  'FT.DICTADD d lamp',
+  'FT.CREATE zh LANGUAGE chinese SCHEMA t TEXT',
+  'FT.ALTER i SCHEMA ADD p TEXT PHONETIC dm:en',
+  'FT.SUGADD s lamp 1',
+];
+
+describe('During an upgrade from 0.19.0', () => {
+  let cluster: ClusterUnderTest;
+  after(() => cluster?.dispose());
+
+  async function ask(line: string, server = 1): Promise<string> {
+    const client = await RespConnection.open(cluster.server(server).basePort);
+    return String(await client.call(...line.split(' ')).finally(() => client.close()));
+  }
+
+  const succeed = (line: string) => eventually(line, async () => !/^-/.test(await ask(line)));
+
+  it('scores stay, and synonyms and new kinds of indexes wait for the last server', async () => {
+    const program = join(releasedBuild('0.19.0'), 'src/holt.cjs');
+    cluster = await ClusterUnderTest.start({ groupCount: 2, program });
+    await succeed('FT.CREATE i SCHEMA t TEXT g TAG');
+    // They belong to different groups.
+    for (const line of ['HSET a t lamp', 'HSET b t lamp g sale']) await succeed(line);
+    const search = 'FT.SEARCH i lamp~@g:{sale} NOCONTENT WITHSCORES';
+    const released = await ask(search);
+    assert.match(released, /^2,a,/);
+
+    for (const server of cluster.servers) {
+      for (const line of newWrites) assert.match(await ask(line), /^-/, line);
+      assert.equal(await server.stop(), 0);
+      server.program = mainPath;
+      await server.start();
+      await cluster.converged();
+      await cluster.spreadLeaders();
+      for (const number of [1, 3]) assert.equal(await ask(search, number), released);
+    }
+
+    for (const line of newWrites) await succeed(line);
+    assert.match(await ask(search.replace('lamp', 'light')), /^2,b,/);
+  });
+});
