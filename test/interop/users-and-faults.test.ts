@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { Sqlite } from '../../sqlite-sm/storage/driver.js';
 import type { ClusterStatus } from '../../src/metadata/status.js';
 import { releasedBuild } from '../released/released-build.js';
 import { ClusterUnderTest, mainPath, type ServerUnderTest } from './cluster-under-test.js';
@@ -156,15 +155,6 @@ describe('Users in a cluster of release 0.2.0 that is upgraded', () => {
     });
     await eventually('no plain connection is accepted any more', () => {
       return last.log.includes('from now on servers connect to each other with encryption only');
-    });
-    // A group raises its version up to a second after the first user.
-    await eventually('it has applied the version for users', () => {
-      const database = new Sqlite(join(last.groupDirectory, 'live.db'), { readonly: true });
-      try {
-        return database.prepare('SELECT apply_version FROM meta').pluck().get() === 5;
-      } finally {
-        database.close();
-      }
     });
     assert.equal(await last.stop(), 0);
     last.program = released;

@@ -33,7 +33,8 @@ export interface ScoredTerms {
 
 const tanhFactor = 4;
 
-export function scoredTerms(filter: Query, { lacksExtensions }: IndexDefinition): ScoredTerms {
+export function scoredTerms(filter: Query, definition: IndexDefinition): ScoredTerms {
+  const { lacksExtensions } = definition;
   const found: ScoredTerms = { words: new Map(), tags: new Map() };
   const visit = (query: Query, weight: number, hasTags: boolean): void => {
     if (query.kind === 'word' || query.kind === 'stem') found.words.set(query, weight);
