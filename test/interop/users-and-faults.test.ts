@@ -156,6 +156,7 @@ describe('Users in a cluster of release 0.2.0 that is upgraded', () => {
     await eventually('no plain connection is accepted any more', () => {
       return last.log.includes('from now on servers connect to each other with encryption only');
     });
+    await eventually('a snapshot has the version for users', () => /snapshot taken/.test(last.log));
     assert.equal(await last.stop(), 0);
     last.program = released;
     assert.match(await last.refusal(), /its apply version is 5, this program knows 4$/);

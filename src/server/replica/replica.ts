@@ -67,6 +67,7 @@ const differenceSentence =
 export type RunningReplica = Omit<Replica, 'acceptExport' | 'readings' | 'start'>;
 
 export class Replica {
+  #needsSnapshot = false;
   readonly #parts: ReplicaParts;
   readonly #context: ServerContext;
   #cancels: readonly (() => void)[] = [];
@@ -190,8 +191,15 @@ export class Replica {
    * as soon as all members of the group know it.
    */
   #checkVersion(): void {
-    const { node, group, versions } = this.#parts;
+    const { node, group, versions, machine } = this.#parts;
     if (group.cluster.map.users !== undefined && node.isServing) versions.useIfKnown(usersVersion);
+    // Those releases rebuild live.db, and cannot reach a leader to learn that the entry with the
+    // version is committed. So they have to find it in a snapshot.
+    if (machine.applyVersion < usersVersion) this.#needsSnapshot = true;
+    else if (machine.applyVersion === usersVersion && this.#needsSnapshot) {
+      this.#needsSnapshot = false;
+      node.takeSnapshot(() => {});
+    }
   }
 
   #checkFailures(): void {
