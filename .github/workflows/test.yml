@@ -26,7 +26,7 @@ jobs:
       matrix:
         os: [ubuntu-latest, macos-latest]
         # The oldest supported version, and each later LTS line.
-        node: ['20.19', '22', '24', '26']
+        node: ["20.19", "22", "24", "26"]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 45
     steps:
@@ -49,7 +49,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: '24'
+          node-version: "24"
           cache: npm
       - run: npm pack
       - run: npx --yes publint@0.3.25 --strict ./holt-*.tgz
