@@ -34,17 +34,16 @@ export function rankOf(words: readonly string[], word: string): number {
 
 /** A copy with the given words, or without them. */
 export function changedList(list: WordList, given: readonly string[], isAdding: boolean): WordList {
-  const pieces: string[][] = [];
+  const words: string[] = [];
   let [from, { bytes }] = [0, list];
   for (const word of new Set(given.toSorted())) {
     const at = rankOf(list.words, word);
     if ((list.words[at] === word) === isAdding) continue;
-    const piece = list.words.slice(from, at);
-    if (isAdding) piece.push(word);
-    pieces.push(piece);
-    from = isAdding ? at : at + 1;
+    while (from < at) words.push(list.words[from++]!);
+    if (isAdding) words.push(word);
+    else from++;
     bytes += (isAdding ? 1 : -1) * (Buffer.byteLength(JSON.stringify(word)) + 1);
   }
-  if (pieces.length === 0) return list;
-  return { ...list, words: ([] as string[]).concat(...pieces, list.words.slice(from)), bytes };
+  if (bytes === list.bytes) return list;
+  return { ...list, words: words.concat(list.words.slice(from)), bytes };
 }

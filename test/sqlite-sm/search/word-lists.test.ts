@@ -93,6 +93,14 @@ describe('Synonyms, dictionaries and spelling', () => {
     assert.equal(changeDictionary(harness, numbered(5000, 'w'), true, 16), 5000);
   });
 
+  it('take a whole list in one change, as a restore sends it [slow]', () => {
+    const harness = open();
+    assert.match(String(changeDictionary(harness, numbered(200_000, 'w'))), /^-.* 120000 words/);
+    for (const isAdding of [true, false]) {
+      assert.equal(changeDictionary(harness, numbered(120_000, 'w'), isAdding), 120_000);
+    }
+  });
+
   it('suggest the similar words of present documents, the most common first', () => {
     const harness = store(filled(), { e: 'joy' });
     harness.settle();
