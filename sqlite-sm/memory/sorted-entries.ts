@@ -14,6 +14,8 @@
 import assert from 'node:assert/strict';
 
 const entriesMax = 1024;
+/** Of each entry, `visitPrefix` caches so many bytes. */
+export const cachedPrefixBytes = 8;
 
 interface Run {
   entries: Uint32Array;
@@ -24,6 +26,8 @@ interface Run {
   isShared: boolean;
   /** Cached by `keyBlocks` until the next change. */
   summary: readonly number[] | undefined;
+  /** Likewise by `visitPrefix`. One that begins with 0 has not been read yet. */
+  prefixes: Uint8Array | undefined;
 }
 
 /** The keys of consecutive entries. Valid until the next change. */
@@ -182,6 +186,23 @@ export class SortedEntries {
     return (this.#runs[run] as Run).entries[at] as number;
   }
 
+  /**
+   * Shows the first bytes of the entry at a rank, which `copy` provides once. They lie beside those
+   * of its neighbours, so a search by rank has few cache misses.
+   */
+  visitPrefix(
+    rank: number,
+    copy: (entry: number, target: Uint8Array, start: number) => void,
+    onPrefix: (bytes: Uint8Array, start: number, end: number) => void,
+  ): void {
+    const { run: number, at } = this.#placeOf(rank);
+    const run = this.#runs[number] as Run;
+    run.prefixes ??= new Uint8Array(run.length * cachedPrefixBytes);
+    const start = at * cachedPrefixBytes;
+    if (run.prefixes[start] === 0) copy(run.entries[at] as number, run.prefixes, start);
+    onPrefix(run.prefixes, start, start + cachedPrefixBytes);
+  }
+
   /** How many entries lie before a position. `isBefore` says whether a given entry does. */
   countBefore(isBefore: (entry: number) => boolean): number {
     const { run, at } = this.#find((run, at) => isBefore(run.entries[at] as number));
@@ -331,7 +352,7 @@ export class SortedEntries {
     const entries = run.entries.slice(half);
     const keys = run.keys?.slice(half);
     this.#runs.splice(place.run + 1, 0, makeRun(entries, keys, half));
-    run.summary = undefined;
+    dropCaches(run);
     run.length = half;
     this.#insert(entry, key);
   }
@@ -350,7 +371,12 @@ export class SortedEntries {
 }
 
 function makeRun(entries: Uint32Array, keys: Float64Array | undefined, length: number): Run {
-  return { entries, keys, length, isShared: false, summary: undefined };
+  return { entries, keys, length, isShared: false, summary: undefined, prefixes: undefined };
+}
+
+function dropCaches(run: Run): void {
+  run.summary = undefined;
+  run.prefixes = undefined;
 }
 
 /** The run must have fewer than `entriesMax` entries. */
@@ -377,11 +403,11 @@ function reallocate(run: Run, capacity: number): void {
     run.keys.set(keys);
   }
   run.isShared = false;
-  run.summary = undefined;
+  dropCaches(run);
 }
 
 /** Before each change. */
 function own(run: Run): void {
-  run.summary = undefined;
+  dropCaches(run);
   if (run.isShared) reallocate(run, run.entries.length);
 }

@@ -18,7 +18,12 @@ import { fitsOneLoad, type Large } from '../../memory/large-values.js';
 import type { NameHash } from '../../memory/name-hash.js';
 import { NameTable } from '../../memory/name-table.js';
 import { Prefetch } from '../../memory/prefetch.js';
-import { type KeyBlock, SortedEntries, type Summarize } from '../../memory/sorted-entries.js';
+import {
+  cachedPrefixBytes,
+  type KeyBlock,
+  SortedEntries,
+  type Summarize,
+} from '../../memory/sorted-entries.js';
 import type { Undo } from '../../memory/undo.js';
 import { Addition, RangeRemoval, Removal, Replacement } from './element-steps.js';
 import { detailBytes, ElementStore } from './element-store.js';
@@ -327,6 +332,19 @@ export class IndexedElements implements Large {
   /** @internal Shows one element where it lies in memory. */
   visitRank(rank: number, onStored: OnStored): void {
     this.#store.show(this.#ranks!.at(rank), onStored);
+  }
+
+  /** @internal Returns a faster `visitRank` for the first bytes of names, padded with zeros. */
+  prefixReader(
+    onPrefix: (bytes: Uint8Array, start: number, end: number) => void,
+  ): (rank: number) => void {
+    const copy = (element: number, target: Uint8Array, to: number): void => {
+      this.#store.show(element, (bytes, start, nameEnd) => {
+        const length = Math.min(nameEnd - start, cachedPrefixBytes);
+        for (let at = 0; at < length; at++) target[to + at] = bytes[start + at] as number;
+      });
+    };
+    return (rank) => this.#ranks!.visitPrefix(rank, copy, onPrefix);
   }
 
   /** @internal The details of a range of ranks, as in `SortedEntries.keyBlocks`. */

@@ -21,7 +21,10 @@ export const dictionaryType: CollectionType<Dictionary> = {
 };
 
 /** The elements in the order of their names. Valid until the next change. */
-export type SortedRows = Pick<IndexedElements, 'count' | 'visitRank' | 'detailBlocks'>;
+export type SortedRows = Pick<
+  IndexedElements,
+  'count' | 'visitRank' | 'prefixReader' | 'detailBlocks'
+>;
 
 const layout: PackedLayout = { hasValues: true, isRankedByName: true };
 /** Fewer than in other types, because each query sorts packed elements. */
@@ -86,6 +89,7 @@ export class Dictionary implements Collection {
     return {
       count,
       visitRank: (rank, onStored) => onStored(...rows[rank]!.stored),
+      prefixReader: (onPrefix: OnStored) => (rank) => onPrefix(...rows[rank]!.stored),
       detailBlocks: (firstRank, end) => [
         { firstRank, keys: details, start: firstRank, count: end - firstRank, summary: undefined },
       ],

@@ -3,7 +3,6 @@
 
 import { Buffer } from 'node:buffer';
 import type { Budget } from '../../base/budget.js';
-import type { OnStored } from '../../base/element.js';
 import { foldCase } from './case-folding.js';
 import type { SortedRows } from './dictionary.js';
 
@@ -34,12 +33,13 @@ function widthOf(byte: number): number {
 export class Matcher {
   readonly #rows: SortedRows;
   readonly #prefix: Buffer;
+  readonly #readPrefix: (rank: number) => void;
   #steps = 0;
   /** Where the name lies that was read last. */
   #bytes: Uint8Array;
   #start = 0;
   #end = 0;
-  readonly #onName: OnStored = (bytes, start, end) => {
+  readonly #onName = (bytes: Uint8Array, start: number, end: number): void => {
     this.#bytes = bytes;
     this.#start = start;
     this.#end = end;
@@ -50,6 +50,7 @@ export class Matcher {
     this.#rows = rows;
     this.#prefix = Buffer.from(foldCase(prefix.toString()));
     this.#bytes = prefix;
+    this.#readPrefix = rows.prefixReader(this.#onName);
   }
 
   /** Disjoint ranges, none of them empty. Undefined if a fuzzy search takes too long. */
@@ -125,13 +126,17 @@ export class Matcher {
 
   /** The zero byte in the name ends the comparison at the latest. */
   #compare(rank: number, depth: number, other: Uint8Array, from: number, to: number): number {
-    this.#read(rank);
-    const bytes = this.#bytes;
-    const offset = this.#start + depth - from;
+    this.#readPrefix(rank);
+    let order = 0;
     let at = from;
-    while (at < to && bytes[offset + at] === other[at]) at++;
-    this.#steps += (at - from) >>> 1;
-    return at === to ? 0 : bytes[offset + at]! - other[at]!;
+    for (; at < to; at++) {
+      const position = depth + at - from;
+      if (this.#start + position >= this.#end) this.#rows.visitRank(rank, this.#onName);
+      order = this.#bytes[this.#start + position]! - other[at]!;
+      if (order !== 0) break;
+    }
+    this.#steps += probeSteps + ((at - from) >>> 1);
+    return order;
   }
 
   /** Returns the length of the name. */

@@ -127,6 +127,16 @@ describe('Suggestions', () => {
     });
   }
 
+  it('tell apart long names that begin alike, between changes', () => {
+    const weights = new Map<string, number>();
+    for (let at = 0; at < 200; at++) {
+      const text = `${'x'.repeat(5 + (at % 5))}${(at * 37) % 1000}`;
+      weights.set(text, at);
+      run(`FT.SUGADD k ${text} ${at}`);
+      assert.deepEqual(get(`k ${text} MAX 200 FUZZY`), scan(weights, text, true), text);
+    }
+  });
+
   it('refuse bad arguments, and change nothing', () => {
     run('FT.SUGADD k a inf');
     run('SET text x');
