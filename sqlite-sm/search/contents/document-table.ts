@@ -75,6 +75,11 @@ export class DocumentTable {
     return this.#columns[column]!.values[document]!;
   }
 
+  /** For loops, until the next yield. `get` sees arrays of all types, which makes it slower. */
+  column(column: number): ArrayLike<number> {
+    return this.#columns[column]!.values;
+  }
+
   /** Infinite: never. */
   expiresMs(document: number): number {
     return this.get(document, columns.expiresMs) || Number.POSITIVE_INFINITY;

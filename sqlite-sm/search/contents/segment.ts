@@ -3,6 +3,7 @@
 //   dictionary   term ─▶ its number
 //   postings     term ─▶ documents, with frequencies
 //   bounds       common term ─▶ how much it can add to the scores in each block of documents
+//   bitmaps      common term ─▶ a bit for each document
 //   tokens       document ─▶ its terms in order: for phrases, and to count them out at a removal
 //   numbers      field ─▶ values, by document and sorted
 //   vectors      field ─▶ vectors, or their nodes in the graph of the field
@@ -23,6 +24,7 @@ import { columns, DocumentTable } from './document-table.js';
 import { GraphColumn, type GraphsByField } from './graph-column.js';
 import { NumberColumn } from './number-column.js';
 import { Postings } from './postings.js';
+import { TermBitmaps } from './term-bitmaps.js';
 import { TokenReader, Tokens, tokenBits, tokenShift } from './tokens.js';
 
 export const segmentDocumentsMax = 65_536;
@@ -49,6 +51,7 @@ export class Segment {
   dictionary: Dictionary;
   postings = new Postings();
   bounds = new BlockBounds();
+  bitmaps: TermBitmaps | undefined;
   tokens = new Tokens();
   /** By field. A sortable text or tag field has the terms of its sort keys here. */
   readonly numbers = new Map<number, NumberColumn>();
@@ -81,6 +84,7 @@ export class Segment {
     segment.dictionary = Dictionary.from(header.seed, parts);
     segment.postings = Postings.from(parts);
     segment.bounds = BlockBounds.from(parts);
+    segment.bitmaps = new TermBitmaps(segment.postings, segment.documents.count);
     segment.tokens = Tokens.from(parts);
     for (const field of header.numberFields) segment.numbers.set(field, NumberColumn.from(parts));
     for (const [at, partCount, isInGraph] of header.vectorFields) {
@@ -105,7 +109,7 @@ export class Segment {
     let bytes = documents.byteLength + dictionary.byteLength + postings.byteLength;
     for (const column of this.numbers.values()) bytes += column.byteLength;
     for (const column of this.vectors.values()) bytes += column.byteLength;
-    return bytes + tokens.byteLength + this.bounds.byteLength;
+    return bytes + tokens.byteLength + this.bounds.byteLength + (this.bitmaps?.byteLength ?? 0);
   }
 
   tokensOf(document: number): TokenReader {
@@ -147,6 +151,7 @@ export class Segment {
     }
     yield* this.postings.trim(this.dictionary.terms.count);
     yield* this.bounds.compute(this.postings, this.documents);
+    this.bitmaps = new TermBitmaps(this.postings, this.documents.count);
   }
 
   /** Of a sealed segment. They never change. */

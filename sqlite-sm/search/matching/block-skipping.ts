@@ -35,6 +35,8 @@ export function competitive(
 ): Documents {
   if (documents.length < boundedDocumentsMin || factors.size > termsMax) return documents;
   const blockCount = (documents.at(-1)! >>> blockShift) + 1;
+  // The bounds of a block cost as much as the score of a document.
+  if (documents.length < blockCount) return documents;
   const perFrequency = k1 * (1 - b) * frequencyUnit;
   const perLength = (k1 * b * frequencyUnit) / averageLength;
   let unbounded = 0;

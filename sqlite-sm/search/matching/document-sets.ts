@@ -113,8 +113,12 @@ function collectMarked(
 
 export function intersection(first: Documents, second: Documents | undefined): Documents {
   if (second === undefined) return first;
-  const count = findCommon(first, 0, first.length, second);
-  for (let at = 0; at < count; at++) scratch[at] = first[inList[at]!]!;
+  return foundIn(first, findCommon(first, 0, first.length, second));
+}
+
+/** The documents at the first `count` positions of `inList`. */
+export function foundIn(documents: Documents, count: number): Documents {
+  for (let at = 0; at < count; at++) scratch[at] = documents[inList[at]!]!;
   return copyOfScratch(count);
 }
 

@@ -21,6 +21,7 @@ import {
   filtered,
   findCommon,
   firstDocuments,
+  foundIn,
   inList,
   intersection,
   noDocuments,
@@ -226,11 +227,17 @@ export class Matcher {
 
   #documentsOf(term: number, fields: number, candidates: Documents | undefined): Documents {
     if (term < 0) return noDocuments;
-    const { postings } = this.segment;
+    const { postings, bitmaps } = this.segment;
+    if (candidates !== undefined && fields === allFields) {
+      const bitmap = bitmaps?.of(term, candidates.length);
+      if (bitmap !== undefined) return foundIn(candidates, bitmap.find(candidates, inList));
+    }
     const { documents, starts, lengths } = postings;
     // A stop word has no postings.
     const start = starts[term] ?? 0;
-    const end = seek(documents, start, start + (lengths[term] ?? 0), this.count);
+    let end = start + (lengths[term] ?? 0);
+    if (end > start && documents[end - 1]! >= this.count)
+      end = seek(documents, start, end, this.count);
     if (fields === allFields) return intersection(documents.subarray(start, end), candidates);
     let count = 0;
     const take = (at: number): void => {

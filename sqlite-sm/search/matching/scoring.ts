@@ -93,7 +93,10 @@ export class Scorer {
     const { scoreField, score: usualScore } = matcher.definition;
     const highest = this.#highest;
     const isConstant = words.size + tags.size === 0;
-    if (isConstant && scoreField === undefined && highest === undefined) {
+    if (
+      documents.length === 0 ||
+      (isConstant && scoreField === undefined && highest === undefined)
+    ) {
       return new Float64Array(documents.length).fill(usualScore);
     }
     const scores =
@@ -103,10 +106,11 @@ export class Scorer {
     const table = matcher.segment.documents;
     const name = this.#formula;
     const divisor = name === 'TFIDF' ? columns.frequencyMax : columns.length;
+    const ownScores = table.column(columns.score);
     const isDivided = name.startsWith('TFIDF');
     for (let at = 0; at < scores.length; at++) {
       const document = documents[at]!;
-      const own = name === 'DISMAX' ? 1 : table.get(document, columns.score);
+      const own = name === 'DISMAX' ? 1 : ownScores[document]!;
       let score = scores[at]! * own;
       if (isDivided) score *= frequencyUnit / (table.get(document, divisor) || 1);
       if (ofTags !== undefined) score += ofTags[at]! * own;

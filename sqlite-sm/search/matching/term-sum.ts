@@ -3,7 +3,7 @@
 import type { Work } from '../../base/work.js';
 import { columns } from '../contents/document-table.js';
 import { frequencyUnit } from '../contents/postings.js';
-import type { Segment } from '../contents/segment.js';
+import { type Segment, segmentDocumentsMax } from '../contents/segment.js';
 import type { Query, Term, TextTerm } from '../query/syntax.js';
 import { bm25 } from './bm25.js';
 import { type Documents, findCommon, inList, seek } from './document-sets.js';
@@ -19,6 +19,9 @@ export interface SumRules {
   /** For an explanation. */
   readonly onTerm: ((term: Term, frequency: number, added: number) => void) | undefined;
 }
+
+/** The result of `findFrequencies` for each position in `inList`, until the next yield. */
+const foundFrequencies = new Float64Array(segmentDocumentsMax);
 
 export class TermSum {
   readonly #matcher: Matcher;
@@ -94,21 +97,10 @@ export class TermSum {
   *#addWord(query: TextTerm, documents: Documents, scores: Float64Array): Work {
     const matcher = this.#matcher;
     const { segment } = matcher;
-    const { factors, averageLength, onTerm } = this.#rules;
-    const factor = factors.get(query)!;
-    const add = (at: number, frequency: number): void => {
-      const length = segment.documents.get(documents[at]!, columns.length);
-      const added =
-        averageLength === undefined
-          ? factor * frequency
-          : bm25(factor, frequency, length / averageLength);
-      scores[at]! += added;
-      onTerm?.(query, frequency, added);
-    };
     if (typeof query.text === 'string') {
       const term = matcher.termOf(query);
       if (term < 0) return;
-      visitFrequencies(segment, term, documents, add);
+      this.#addFound(query, findFrequencies(segment, term, documents), documents, scores);
       return yield;
     }
     const terms = yield* matcher.termsOf(query);
@@ -116,36 +108,59 @@ export class TermSum {
     const frequencies = new Float64Array(documents.length);
     let steps = 0;
     for (const term of terms) {
-      visitFrequencies(segment, term, documents, (at, frequency) => {
-        frequencies[at]! += frequency;
-      });
+      const count = findFrequencies(segment, term, documents);
+      for (let next = 0; next < count; next++)
+        frequencies[inList[next]!]! += foundFrequencies[next]!;
       steps += 20 + Math.min(segment.postings.lengths[term] ?? 0, documents.length);
       if (steps < 20_000) continue;
       steps = 0;
       yield;
     }
-    for (let at = 0; at < frequencies.length; at++) {
-      if (frequencies[at]! > 0) add(at, frequencies[at]!);
-    }
+    foundFrequencies.set(frequencies);
+    for (let at = 0; at < frequencies.length; at++) inList[at] = at;
+    this.#addFound(query, frequencies.length, documents, scores);
     yield;
+  }
+
+  #addFound(query: TextTerm, count: number, documents: Documents, scores: Float64Array): void {
+    const { factors, averageLength, onTerm } = this.#rules;
+    const factor = factors.get(query)!;
+    const lengths = this.#matcher.segment.documents.column(columns.length);
+    for (let next = 0; next < count; next++) {
+      const at = inList[next]!;
+      const frequency = foundFrequencies[next]!;
+      if (frequency === 0) continue;
+      const added =
+        averageLength === undefined
+          ? factor * frequency
+          : bm25(factor, frequency, lengths[documents[at]!]! / averageLength);
+      scores[at]! += added;
+      onTerm?.(query, frequency, added);
+    }
   }
 }
 
-/** Calls back for those of the documents that have the term, with their positions. */
-function visitFrequencies(
-  { postings }: Segment,
-  term: number,
-  documents: Documents,
-  onFound: (at: number, frequency: number) => void,
-): void {
+/** Returns how many of the documents have the term, and writes their positions to `inList`. */
+function findFrequencies(segment: Segment, term: number, documents: Documents): number {
+  const { postings, bitmaps } = segment;
   const start = postings.starts[term] ?? 0;
+  const bitmap = bitmaps?.of(term, documents.length);
+  if (bitmap !== undefined) {
+    const count = bitmap.find(documents, inList);
+    for (let next = 0; next < count; next++) {
+      const from = start + bitmap.rankOf(documents[inList[next]!]!);
+      foundFrequencies[next] = postings.frequencyAt(from) / frequencyUnit;
+    }
+    return count;
+  }
   const end = start + (postings.lengths[term] ?? 0);
   const count = findCommon(postings.documents, start, end, documents);
   for (let next = 0, at = 0; next < count; next++, at++) {
     const from = inList[next]!;
     const document = postings.documents[from]!;
     if (documents[at] !== document) at = seek(documents, at, documents.length, document);
-    const frequency = postings.frequencyAt(from) / frequencyUnit;
-    if (frequency > 0) onFound(at, frequency);
+    inList[next] = at;
+    foundFrequencies[next] = postings.frequencyAt(from) / frequencyUnit;
   }
+  return count;
 }

@@ -3,11 +3,12 @@
 // stored.
 
 import type { Buffer } from 'node:buffer';
+import { bitCount } from '../../base/bit-count.js';
 import type { Budget } from '../../base/budget.js';
 import type { Work } from '../../base/work.js';
 import { bytesOf } from '../../simd/rows.js';
 import { matrixEntries, type Shape } from './shape.js';
-import { bitCount, floatsOf } from './vectors.js';
+import { floatsOf } from './vectors.js';
 
 const { fround } = Math;
 /** Between two pauses. */

@@ -8,6 +8,7 @@
 // Vectors are stored with the same bits as in Redis, whose scores depend on its processor.
 
 import { Buffer } from 'node:buffer';
+import { bitCount } from '../../base/bit-count.js';
 import { putBytes } from '../../base/bytes.js';
 import { paddedLength } from '../../simd/kernels.js';
 import { blockAt, operandAt, resultsAt, theScratch } from '../../simd/scratch.js';
@@ -134,12 +135,6 @@ export function isSound(format: VectorFormat, value: Uint8Array): boolean {
       if (value[vectorStart + (at >>> 3)]! & (1 << (at & 7))) return false;
   }
   return range === 0;
-}
-
-export function bitCount(word: number): number {
-  const pairs = word - ((word >>> 1) & 0x55555555);
-  const nibbles = (pairs & 0x33333333) + ((pairs >>> 2) & 0x33333333);
-  return Math.imul((nibbles + (nibbles >>> 4)) & 0x0f0f0f0f, 0x01010101) >>> 24;
 }
 
 /** The vector of a query, in the form of a stored one. */
