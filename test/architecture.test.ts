@@ -32,7 +32,7 @@ const serverLevels = [
   ['archive', 'server'],
   ['cli', 'testing'],
 ];
-/** The same for `sqlite-sm/`. The last level is its public API, whose parts import each other. */
+/** The same for `sqlite-sm/`. */
 const machineLevels = [
   ['base'],
   ['memory', 'simd'],
@@ -41,7 +41,21 @@ const machineLevels = [
   ['types'],
   ['feeds', 'generic-commands', 'redis-interop', 'scripts', 'search', 'sharding'],
   ['apply'],
-  ['compat', 'index.ts', 'internal.ts', 'machine', 'state-machine.ts'],
+  ['machine'],
+];
+/** The entry points of `sqlite-sm/` lie above its levels. Each wraps or exports the earlier ones. */
+const machineEntries = [['state-machine.ts'], ['compat'], ['index.ts'], ['internal.ts']];
+const searchLevels = [
+  ['base', 'word-changes.ts'],
+  ['log-commands.ts', 'text'],
+  ['schema'],
+  ['expressions', 'query', 'vectors'],
+  ['aggregate', 'graph', 'highlights'],
+  ['contents'],
+  ['documents'],
+  ['indexing', 'matching'],
+  ['commands', 'protocol.ts'],
+  ['replica'],
 ];
 /** Files of `sqlite-sm/` that use particular types by their nature. None switches on all types. */
 const usersOfTypes: Readonly<Record<string, readonly string[]>> = {
@@ -56,13 +70,13 @@ const usersOfTypes: Readonly<Record<string, readonly string[]>> = {
   'redis-interop/import/replicated-commands.ts': ['sorted-set'],
   'scripts/script-calls.ts': ['stream'],
   'scripts/server-facts.ts': ['stream'],
-  'search/replica/document-source.ts': ['hash', 'json'],
-  'search/replica/read-context.ts': ['json'],
+  'search/documents/document-source.ts': ['hash', 'json'],
+  'search/documents/read-context.ts': ['json'],
+  'search/documents/stored-document.ts': ['hash'],
+  'search/documents/stored-json.ts': ['json'],
   'search/replica/set-collector.ts': ['vector-set'],
   'search/replica/set-graphs.ts': ['vector-set'],
   'search/replica/set-indexer.ts': ['vector-set'],
-  'search/replica/stored-document.ts': ['hash'],
-  'search/replica/stored-json.ts': ['json'],
   'search/schema/field-arguments.ts': ['json'],
   'types/sorted-set/commands/combinations.ts': ['set'],
 };
@@ -191,6 +205,22 @@ const layers: readonly { readonly folder: string; readonly may: readonly RegExp[
   },
 ];
 
+/** Each part of the folder imports only itself and parts of earlier levels, also for types. */
+function assertLevels(folder: string, levels: readonly (readonly string[])[]): void {
+  const partOf = (path: string): string => relative(folder, path).split('/')[0]!;
+  const levelOf = (path: string): number =>
+    levels.findIndex((level) => level.includes(partOf(path)));
+  for (const { path, imports } of sources.filter((file) => isIn(file.path, folder))) {
+    assert(levelOf(path) >= 0, `${path} is in no known folder: give it a level in this test`);
+    for (const target of imports.filter((each) => isIn(each, folder))) {
+      assert(
+        partOf(target) === partOf(path) || levelOf(target) < levelOf(path),
+        `${path} imports ${target}, which is not below it: hand it in from above`,
+      );
+    }
+  }
+}
+
 describe('Architecture', () => {
   it('imports point down only', () => {
     for (const { path, imports } of sources) {
@@ -210,21 +240,13 @@ describe('Architecture', () => {
 
   it('sqlite-sm has at most eight levels, and imports point down only', () => {
     assert(machineLevels.length <= 8);
-    const partOf = (path: string): string => path.split('/')[1]!;
-    const levelOf = (path: string): number =>
-      machineLevels.findIndex((level) => level.includes(partOf(path)));
-    for (const { path, imports } of sources.filter((file) => isIn(file.path, 'sqlite-sm'))) {
-      assert(levelOf(path) >= 0, `${path} is in no known folder: give it a level in this test`);
-      if (levelOf(path) === machineLevels.length - 1) continue;
-      for (const target of imports.filter((each) => isIn(each, 'sqlite-sm'))) {
-        assert(
-          partOf(target) === partOf(path) || levelOf(target) < levelOf(path),
-          `${path} imports ${target}, which is not below it: hand it in from above`,
-        );
-      }
-    }
+    assertLevels('sqlite-sm', [...machineLevels, ...machineEntries]);
     const top = fs.readdirSync(join(root, 'sqlite-sm'), { withFileTypes: true });
     assert(top.filter((each) => each.isFile()).length <= 5, 'Put new files into a folder');
+  });
+
+  it('imports in sqlite-sm/search point down only', () => {
+    assertLevels('sqlite-sm/search', searchLevels);
   });
 
   it('a data type is known only through the registry', () => {

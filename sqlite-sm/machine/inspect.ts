@@ -1,7 +1,6 @@
 // Checks a database that is not in use.
 
 import { FatalMachineError, IncompleteDatabaseError } from '../base/errors.js';
-import type { MachineOptions } from '../state-machine.js';
 import { Database, sqliteErrorCode } from '../storage/database.js';
 import { acceptDamagedRanges, verifyColdRanges } from '../storage/disk/cold-range-table.js';
 import { findSnapshotDamage } from '../storage/disk/integrity.js';
@@ -10,16 +9,17 @@ import type { SnapshotEnd } from '../storage/disk/snapshot.js';
 import { acceptDamagedStrings, verifyStrings } from '../storage/disk/string-check.js';
 import { isDamage, isOfOtherTables } from '../storage/error-kinds.js';
 import { readMeta } from '../storage/schema.js';
+import type { StateOptions } from './live-state.js';
 
 /** Whether a machine would go on with the database in this directory, and why. Changes nothing. */
 export function inspectMarker(
-  options: Pick<MachineOptions, 'directory' | 'bootId' | 'files'>,
+  options: Pick<StateOptions, 'directory' | 'bootId' | 'files'>,
 ): MarkerVerdict {
   return checkMarker(options.files, `${options.directory}/live.db`, options.bootId);
 }
 
 /** The next start rebuilds the database in this directory. It may still be open. */
-export function distrustDatabase(options: Pick<MachineOptions, 'directory' | 'files'>): void {
+export function distrustDatabase(options: Pick<StateOptions, 'directory' | 'files'>): void {
   removeMarker(options.files, `${options.directory}/live.db`);
 }
 

@@ -2,7 +2,7 @@
 
 import type { Buffer } from 'node:buffer';
 import type { Reply } from '../../resp/internal.js';
-import type { SearchHost } from '../search/replica/host.js';
+import type { SearchHost } from '../search/documents/host.js';
 import type { ColdForecast } from './cold-forecast.js';
 import type { LiveState } from './live-state.js';
 import { needsNewerStamp, type StateReader } from './state-reader.js';

@@ -8,11 +8,11 @@ import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
 import type { WordList } from '../../keyspace/group-state/word-lists.js';
 import type { PackedRows } from '../aggregate/packed-rows.js';
 import type { Bytes } from '../base/bytes.js';
+import type { Keep } from '../documents/kept-values.js';
+import type { Indexer } from '../indexing/indexer.js';
 import type { TermCounts } from '../matching/scoring.js';
 import type { Selection } from '../matching/selection.js';
 import type { IndexView } from '../matching/visibility.js';
-import type { Indexer } from '../replica/indexer.js';
-import type { Keep } from '../replica/kept-values.js';
 import type { IndexDefinition } from '../schema/definition.js';
 import type { Synonyms } from '../text/synonyms.js';
 

@@ -5,13 +5,13 @@ import type { Work } from '../../base/work.js';
 import { packedRowBytesMax } from '../aggregate/limits.js';
 import { type Bytes, bufferOf } from '../base/bytes.js';
 import { unquoted } from '../base/document.js';
+import { languageOf } from '../documents/extraction.js';
+import type { StoredDocument } from '../documents/stored-document.js';
 import { keyProperty } from '../expressions/document-values.js';
 import { numberText } from '../expressions/values.js';
 import { type FieldText, Highlighter } from '../highlights/highlighter.js';
 import { scoredTerms } from '../matching/scoring.js';
 import type { Selection } from '../matching/selection.js';
-import { languageOf } from '../replica/extraction.js';
-import type { StoredDocument } from '../replica/stored-document.js';
 import type { IndexDefinition } from '../schema/definition.js';
 import type { ReturnedField, SearchArguments } from './search-arguments.js';
 

@@ -5,9 +5,9 @@ import { double, mapReply, type Reply, simpleString } from '../../../resp/intern
 import type { Work } from '../../base/work.js';
 import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
 import { type Bytes, bufferOf } from '../base/bytes.js';
+import type { Indexer } from '../indexing/indexer.js';
 import { firstDocuments } from '../matching/document-sets.js';
 import { type IndexView, mayHide, visible } from '../matching/visibility.js';
-import type { Indexer } from '../replica/indexer.js';
 import type { IndexDefinition } from '../schema/definition.js';
 import { describeIndex, describeStopWords } from '../schema/description.js';
 import type { ContentsCall } from './call.js';

@@ -4,12 +4,12 @@
 
 import { finish, type Work } from '../../base/work.js';
 import { grown, type PartReader, partOf } from '../base/arrays.js';
+import { awaitDocument } from '../base/long-read.js';
 import { borrowedBytes, Strings } from '../base/strings.js';
 import type { GraphQuery } from '../graph/estimator.js';
 import { bytesPerYield } from '../graph/graph.js';
 import { fingerprintOf, type GraphIndex, nodeOf } from '../graph/graph-index.js';
 import { batchMax, fingerprintBytes } from '../graph/pages.js';
-import { awaitDocument } from '../replica/long-read.js';
 import type { VectorField } from '../schema/definition.js';
 import { VectorColumn } from '../vectors/column.js';
 import { borrowedVector, type VectorQuery } from '../vectors/distances.js';

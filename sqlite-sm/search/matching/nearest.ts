@@ -3,6 +3,7 @@
 
 import type { Work } from '../../base/work.js';
 import type { Bytes } from '../base/bytes.js';
+import { awaitDocument, keysAfter } from '../base/long-read.js';
 import { Best } from '../base/sorting.js';
 import { GraphColumn, graphQueryOf } from '../contents/graph-column.js';
 import type { Segment } from '../contents/segment.js';
@@ -15,7 +16,6 @@ import {
   type Wanted,
 } from '../graph/search.js';
 import type { Nearest } from '../query/syntax.js';
-import { awaitDocument, keysAfter } from '../replica/long-read.js';
 import type { VectorField } from '../schema/definition.js';
 import type { VectorQuery } from '../vectors/distances.js';
 import { seek } from './document-sets.js';

@@ -7,14 +7,14 @@ import type { Work } from '../../base/work.js';
 import type { Deletion } from '../../keyspace/group-state/index-catalog.js';
 import type { Bytes } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';
+import { LongRead } from '../base/long-read.js';
 import { awaited, type Scheduler, type Task } from '../base/scheduler.js';
+import { DocumentFetcher } from '../documents/document-fetcher.js';
+import { DocumentSource } from '../documents/document-source.js';
+import type { SearchHost } from '../documents/host.js';
 import { compileKeyFilter } from '../expressions/key-filter.js';
 import { deleteDocumentsArgs } from '../log-commands.js';
 import { definitionAt } from '../schema/definition.js';
-import { DocumentFetcher } from './document-fetcher.js';
-import { DocumentSource } from './document-source.js';
-import type { SearchHost } from './host.js';
-import { LongRead } from './long-read.js';
 
 /** `done` is called once: when the command was applied, or never will be here. */
 export type Propose = (db: number, args: readonly Buffer[], done: () => void) => void;

@@ -13,10 +13,16 @@ import type { Work } from '../../base/work.js';
 import { coversPrefixes } from '../../keyspace/command-api/permissions.js';
 import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
 import { SearchError } from '../base/errors.js';
+import { LongRead } from '../base/long-read.js';
 import { Signal, type Task } from '../base/scheduler.js';
 import type { Call, Plan } from '../commands/call.js';
 import { parseCall } from '../commands/calls.js';
 import type { ContentsView } from '../contents/contents.js';
+import { DocumentFetcher } from '../documents/document-fetcher.js';
+import { notInMemory } from '../documents/document-source.js';
+import { Abort, type SearchHost } from '../documents/host.js';
+import { type Keep, KeptValues, type ValueKeeper } from '../documents/kept-values.js';
+import type { Indexer } from '../indexing/indexer.js';
 import { type IndexView, NeedsNewerStamp } from '../matching/visibility.js';
 import {
   askAgain,
@@ -26,13 +32,7 @@ import {
   type QueryAnswer,
   type QueryRequest,
 } from '../protocol.js';
-import { DocumentFetcher } from './document-fetcher.js';
-import { notInMemory } from './document-source.js';
-import { Abort, type SearchHost } from './host.js';
-import type { Indexer } from './indexer.js';
-import { type Keep, KeptValues, type ValueKeeper } from './kept-values.js';
 import type { LocalIndexes } from './local-indexes.js';
-import { LongRead } from './long-read.js';
 
 export interface QueryEnvironment {
   readonly host: SearchHost;

@@ -8,10 +8,10 @@ import type { ChangeSubscriber, SettledChanges } from '../../keyspace/key-change
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Keys } from '../../memory/keys.js';
 import type { Bytes } from '../base/bytes.js';
+import { DocumentSource } from '../documents/document-source.js';
+import type { SearchHost } from '../documents/host.js';
+import { backlogMax, Indexer, type IndexerOptions } from '../indexing/indexer.js';
 import { definitionAt } from '../schema/definition.js';
-import { DocumentSource } from './document-source.js';
-import type { SearchHost } from './host.js';
-import { backlogMax, Indexer, type IndexerOptions } from './indexer.js';
 import { removeOtherFiles } from './set-graphs.js';
 
 /** All backlogs together may have as many keys as so many full ones. */

@@ -4,9 +4,9 @@ import type { Keyspace } from '../../keyspace/keyspace.js';
 import { IndexedVectors } from '../../types/vector-set/view.js';
 import type { Task } from '../base/scheduler.js';
 import type { SegmentFiles } from '../base/segment-files.js';
+import type { SearchHost } from '../documents/host.js';
 import type { ReplicaGraphs } from '../graph/replica-graphs.js';
-import type { SearchHost } from './host.js';
-import type { IndexMemory } from './index-memory.js';
+import type { IndexMemory } from '../indexing/index-memory.js';
 import { SetIndexer } from './set-indexer.js';
 
 /** What is added meanwhile is scanned. */

@@ -15,13 +15,13 @@ import { decode } from '../../types/vector-set/vectors.js';
 import { type IndexedVectors, VectorSetView } from '../../types/vector-set/view.js';
 import { grown } from '../base/arrays.js';
 import type { Task } from '../base/scheduler.js';
+import type { SearchHost } from '../documents/host.js';
 import { bytesPerYield } from '../graph/graph.js';
 import { fingerprintOf, type GraphIndex } from '../graph/graph-index.js';
 import { GraphSlot, graphVectorsMin, type ReplicaGraphs } from '../graph/replica-graphs.js';
 import { defaultEf, searchGraphs } from '../graph/search.js';
+import type { IndexMemory } from '../indexing/index-memory.js';
 import type { Decoded } from '../vectors/distances.js';
-import type { SearchHost } from './host.js';
-import type { IndexMemory } from './index-memory.js';
 import { SetCollector } from './set-collector.js';
 
 /** Finding the removed elements takes a pass over all. */

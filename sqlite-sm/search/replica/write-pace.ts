@@ -5,8 +5,8 @@
 
 import type { Bytes } from '../base/bytes.js';
 import type { SchedulerOptions } from '../base/scheduler.js';
+import type { Indexer } from '../indexing/indexer.js';
 import { backlogLimit } from './group-query.js';
-import type { Indexer } from './indexer.js';
 
 export interface WriteLimit {
   /** For each of the prefixes, at each port. */

@@ -4,6 +4,7 @@ import type { Features } from '../../base/versions.js';
 import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
 import type { Bytes } from '../base/bytes.js';
 import { languages } from '../text/stems.js';
+import type { TagOptions } from '../text/tags.js';
 
 export interface IndexDefinition {
   readonly keyType: 'HASH' | 'JSON';
@@ -75,12 +76,8 @@ export interface TextField extends CommonField {
   readonly hasSuffixTrie?: true;
 }
 
-export interface TagField extends CommonField {
+export interface TagField extends CommonField, TagOptions {
   readonly type: 'TAG';
-  /** One character. Empty: a value is one tag. */
-  readonly separator: Bytes;
-  readonly isCaseSensitive?: true;
-  readonly indexesEmpty?: true;
   readonly hasSuffixTrie?: true;
 }
 

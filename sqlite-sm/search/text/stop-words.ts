@@ -1,5 +1,9 @@
 import type { Bytes } from '../base/bytes.js';
-import type { IndexDefinition } from '../schema/definition.js';
+
+/** The part of an index's definition that selects its stop words. */
+interface StopWordOptions {
+  readonly stopWords?: readonly Bytes[];
+}
 
 const defaultStopWords: ReadonlySet<Bytes> = new Set(
   (
@@ -11,7 +15,7 @@ const defaultStopWords: ReadonlySet<Bytes> = new Set(
 const sets = new WeakMap<readonly Bytes[], ReadonlySet<Bytes>>();
 
 /** The words that vanish from documents and queries. */
-export function stopWordsOf({ stopWords }: IndexDefinition): ReadonlySet<Bytes> {
+export function stopWordsOf({ stopWords }: StopWordOptions): ReadonlySet<Bytes> {
   if (stopWords === undefined) return defaultStopWords;
   let set = sets.get(stopWords);
   if (set === undefined) {

@@ -1,7 +1,14 @@
 import type { Bytes } from '../base/bytes.js';
-import type { TagField } from '../schema/definition.js';
 import { lowerCase } from './case.js';
 import { cut } from './utf8.js';
+
+/** How a TAG field divides and compares its values. */
+export interface TagOptions {
+  /** One character. Empty: a value is one tag. */
+  readonly separator: Bytes;
+  readonly isCaseSensitive?: true;
+  readonly indexesEmpty?: true;
+}
 
 /**
  * The longest tag that a query can name. A longer tag of a document is cut a little behind that, so
@@ -17,7 +24,7 @@ const spaces = /[\t-\r ]*/y;
 const gaps = new Map<Bytes, RegExp>();
 
 /** The tags of a value, in the form in which they are indexed. They may repeat. */
-export function* tagsOf(value: Bytes, field: TagField): Iterable<Bytes> {
+export function* tagsOf(value: Bytes, field: TagOptions): Iterable<Bytes> {
   const { separator } = field;
   const gap = field.indexesEmpty ? undefined : gapOf(separator);
   for (let start = 0; start <= value.length; ) {
@@ -30,7 +37,7 @@ export function* tagsOf(value: Bytes, field: TagField): Iterable<Bytes> {
 }
 
 /** The form in which one tag is indexed. */
-export function normalTag(tag: Bytes, field: TagField): Bytes {
+export function normalTag(tag: Bytes, field: TagOptions): Bytes {
   const start = isSpace(tag.charCodeAt(0)) ? endOf(spaces, tag, 0) : 0;
   const head = cut(tag.slice(start), foldedBytesMax);
   const isWhole = start + head.length === tag.length;
@@ -42,7 +49,7 @@ export function normalTag(tag: Bytes, field: TagField): Bytes {
 }
 
 /** In lower case, unless the field is case-sensitive. */
-export function foldTag(tag: Bytes, field: TagField): Bytes {
+export function foldTag(tag: Bytes, field: TagOptions): Bytes {
   return field.isCaseSensitive ? tag : lowerCase(tag);
 }
 

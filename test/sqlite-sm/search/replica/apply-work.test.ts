@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { DocumentSource } from '../../../../sqlite-sm/search/replica/document-source.js';
-import { Indexer } from '../../../../sqlite-sm/search/replica/indexer.js';
+import { DocumentSource } from '../../../../sqlite-sm/search/documents/document-source.js';
+import { Indexer } from '../../../../sqlite-sm/search/indexing/indexer.js';
 import type { EngineHarness } from '../engine-fixture.js';
 import { fill, totalOf, turnUntil, useEngines } from '../requests.js';
 

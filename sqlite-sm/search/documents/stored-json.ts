@@ -8,7 +8,7 @@ import { selectWithPauses } from '../../types/json/path/select.js';
 import { openBracket } from '../../types/json/text/characters.js';
 import { Output } from '../../types/json/text/output.js';
 import { type Bytes, bufferOf } from '../base/bytes.js';
-import type { Runner } from './long-read.js';
+import type { Runner } from '../base/long-read.js';
 import type { ReadContext } from './read-context.js';
 import { type StoredDocument, valueSteps } from './stored-document.js';
 

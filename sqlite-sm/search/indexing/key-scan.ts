@@ -4,7 +4,7 @@
 import type { Work } from '../../base/work.js';
 import type { Bytes } from '../base/bytes.js';
 import { type Contents, isVersion } from '../contents/contents.js';
-import type { DocumentSource } from './document-source.js';
+import type { DocumentSource } from '../documents/document-source.js';
 
 export const keysPerStep = 128;
 

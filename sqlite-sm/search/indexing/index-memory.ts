@@ -4,7 +4,7 @@
 // were accepted last are still indexed, and a server that has filled up goes on answering searches.
 
 import { Mutex, type Scheduler, type Task } from '../base/scheduler.js';
-import type { SearchHost } from './host.js';
+import type { SearchHost } from '../documents/host.js';
 
 const headroom = 1 / 16;
 const unreportedBytesMax = 256 * 1024;

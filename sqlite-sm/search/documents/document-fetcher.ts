@@ -5,8 +5,8 @@ import type { Work } from '../../base/work.js';
 import { FrozenValue } from '../../keyspace/frozen-value.js';
 import { ReadAhead } from '../../storage/read-ahead.js';
 import type { Bytes } from '../base/bytes.js';
+import { ColdRead } from '../base/long-read.js';
 import type { Task, Wait } from '../base/scheduler.js';
-import { ColdRead } from './long-read.js';
 
 interface Documents {
   /** Undefined if the document can be read at once. */

@@ -11,21 +11,21 @@
 import assert from 'node:assert/strict';
 import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
 import type { Bytes } from '../base/bytes.js';
+import { LongRead } from '../base/long-read.js';
 import { type Scheduler, Signal, type Task, type Wait } from '../base/scheduler.js';
 import type { SegmentFiles } from '../base/segment-files.js';
 import { Contents, type ContentsView } from '../contents/contents.js';
 import { FieldGraphs } from '../contents/field-graphs.js';
 import type { Extract } from '../contents/field-values.js';
 import type { Segment } from '../contents/segment.js';
+import { DocumentFetcher } from '../documents/document-fetcher.js';
+import { type DocumentSource, notInMemory } from '../documents/document-source.js';
+import { type Extracted, Extractor } from '../documents/extraction.js';
+import { KeptValues, TooManyChanges, type ValueKeeper } from '../documents/kept-values.js';
 import type { ReplicaGraphs } from '../graph/replica-graphs.js';
 import type { IndexDefinition } from '../schema/definition.js';
-import { DocumentFetcher } from './document-fetcher.js';
-import { type DocumentSource, notInMemory } from './document-source.js';
-import { type Extracted, Extractor } from './extraction.js';
 import type { IndexMemory } from './index-memory.js';
-import { KeptValues, TooManyChanges, type ValueKeeper } from './kept-values.js';
 import { KeyScan, keysPerStep } from './key-scan.js';
-import { LongRead } from './long-read.js';
 import { SavedSegments } from './saved-segments.js';
 
 export interface IndexerOptions {

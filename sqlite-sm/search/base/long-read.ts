@@ -5,7 +5,7 @@
 // outside it. Then the function is called again, and gets the results so far from a list.
 
 import type { Work } from '../../base/work.js';
-import type { Bytes } from '../base/bytes.js';
+import type { Bytes } from './bytes.js';
 
 /** Stands for the result of a read that needs pauses. Later changes of the key do not affect it. */
 export class LongRead<Result> {

@@ -4,6 +4,7 @@ import type { Work } from '../../base/work.js';
 import type { Bytes } from '../base/bytes.js';
 import { unquoted } from '../base/document.js';
 import { SearchError } from '../base/errors.js';
+import { LongRead } from '../base/long-read.js';
 import { parseNumber } from '../base/numbers.js';
 import type { KeyFacts } from '../contents/document-table.js';
 import type { Extract } from '../contents/field-values.js';
@@ -11,7 +12,6 @@ import { compileKeyFilter } from '../expressions/key-filter.js';
 import type { IndexDefinition } from '../schema/definition.js';
 import { isLanguage } from '../text/stems.js';
 import type { DocumentEntry, DocumentSource } from './document-source.js';
-import { LongRead } from './long-read.js';
 import type { StoredDocument } from './stored-document.js';
 
 /** Of the indexed values of one document. They bound the size of a segment. */
