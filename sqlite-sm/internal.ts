@@ -10,6 +10,7 @@ export { NameMap, NameSet } from './base/name-collections.js';
 export { idOfKey } from './base/named-key.js';
 export { PrefixTree } from './base/prefix-tree.js';
 export { stagedKeyPrefix } from './base/staged-keys.js';
+export { finish, type Work } from './base/work.js';
 export { feedArgs } from './feeds/commands.js';
 export { noSuchFeed, streamSlotOf } from './feeds/definitions.js';
 export { feedDropped } from './feeds/delivery.js';

@@ -4,6 +4,7 @@
 import type { Buffer } from 'node:buffer';
 import { slotCount } from '../base/slot.js';
 import type { SlotRange } from '../base/slot-ranges.js';
+import type { Work } from '../base/work.js';
 import type { Collection } from '../keyspace/containers/collection-type.js';
 import type { KeyContents } from '../keyspace/databases.js';
 import { type Stream, streamType } from '../types/stream/stream.js';
@@ -69,7 +70,7 @@ export class KeyIndex {
    * @internal Adds the memory that the keys of each slot would take if no value were cold. It reads
    * nothing from disk. Entries may be applied between its steps; keys that they add are left out.
    */
-  *addBytesBySlot(bytes: Float64Array): Generator<void> {
+  *addBytesBySlot(bytes: Float64Array): Work {
     const lastId = this.#state.keyspace.numbers.last;
     for (const db of this.#state.keyspace.databases.all.keys()) {
       for (let id = 0; ; yield) {

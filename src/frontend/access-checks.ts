@@ -16,7 +16,7 @@ import { refusalReply } from './access.js';
 import { clientLine } from './client-line.js';
 import type { Connection } from './connection/connection.js';
 import type { Session } from './connection/session.js';
-import { advance, type Steps, type Unfinished, unfinished } from './connection/steps.js';
+import { advance, type Unfinished, unfinished } from './connection/steps.js';
 import type { Transaction } from './connection/transaction.js';
 import type { ServerContext } from './server-context.js';
 
@@ -34,7 +34,7 @@ export type Verdict = ErrorReply | undefined | Unfinished;
 
 interface Check {
   readonly permissions: Permissions;
-  readonly steps: Steps<Refusal | undefined>;
+  readonly steps: ReturnType<typeof refusalInSteps>;
   result: Refusal | undefined | Unfinished;
 }
 

@@ -2,12 +2,13 @@
 // way to other clients when it has used up its turn.
 
 import { errorReply, isErrorReply, packedReplyLength, type Reply } from '../../resp/internal.js';
+import type { Work } from '../../sqlite-sm/internal.js';
 import { limits } from '../options/index.js';
 import type { CommandStatistics, Executed } from '../statistics/index.js';
 import { errorCodeOf } from './commands/search.js';
 import type { ServerCommand } from './commands/table.js';
 import type { Connection } from './connection/connection.js';
-import { advance, type Steps, type Unfinished, unfinished } from './connection/steps.js';
+import { advance, type Unfinished, unfinished } from './connection/steps.js';
 import type { DispatcherOptions } from './dispatch-parts.js';
 import { shownArguments } from './redaction.js';
 
@@ -25,7 +26,7 @@ const replyTooLong = errorReply(
 );
 
 interface Paused {
-  readonly steps: Steps<Reply>;
+  readonly steps: Work<Reply>;
   readonly microseconds: number;
 }
 

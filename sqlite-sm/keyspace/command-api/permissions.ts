@@ -14,6 +14,7 @@ import type { Buffer } from 'node:buffer';
 import { databaseCount } from '../../base/command-codec.js';
 import { matchesGlob } from '../../base/glob.js';
 import { parseInteger } from '../../base/integers.js';
+import type { Work } from '../../base/work.js';
 import { isWord } from './arguments.js';
 import { type DataCommand, findSubcommand, type KeySpec, keyPlaces } from './table.js';
 
@@ -187,7 +188,7 @@ function* obstacleOfNames(
   { keys, channels }: Grant,
   row: CheckedCommand,
   args: readonly Buffer[],
-): Generator<void, number> {
+): Work<number> {
   for (const spec of row.keySpecs) {
     const need = needOf(row.keyFlags?.(args) ?? spec.flags);
     if (keys === 'all' || need === undefined) continue;
@@ -211,7 +212,7 @@ function* inBatches<Pattern>(
   patterns: readonly Pattern[],
   name: Buffer,
   allows: (batch: readonly Pattern[]) => boolean,
-): Generator<void, boolean> {
+): Work<boolean> {
   const size = Math.ceil(comparisonsOfStep / (name.length + 1));
   for (let from = 0; from < patterns.length; from += size) {
     yield;

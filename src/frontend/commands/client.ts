@@ -13,11 +13,10 @@ import {
   setReply,
   verbatim,
 } from '../../../resp/internal.js';
-import { arg, NameSet } from '../../../sqlite-sm/internal.js';
+import { arg, finish, NameSet, type Work } from '../../../sqlite-sm/internal.js';
 import { clientLine, redirectOf } from '../client-line.js';
 import { ClientTracking } from '../connection/client-tracking.js';
 import { Session } from '../connection/session.js';
-import { finish, type Steps } from '../connection/steps.js';
 import type { ClientView, ServerContext } from '../server-context.js';
 import { badClientName, isPrintable } from './connection.js';
 import { container, helpRow, runSubcommand } from './containers.js';
@@ -94,11 +93,7 @@ function setSwitch(field: 'isNoEvict' | 'isNoTouch'): Run {
 const prefixesOfStep = 256;
 
 /** CLIENT TRACKING ON|OFF [REDIRECT id] [BCAST] [PREFIX prefix …] [OPTIN] [OPTOUT] [NOLOOP] */
-function* tracking(
-  context: ServerContext,
-  session: Session,
-  args: readonly Buffer[],
-): Steps<Reply> {
+function* tracking(context: ServerContext, session: Session, args: readonly Buffer[]): Work<Reply> {
   const mode = yield* parseTracking(context, args);
   if ('kind' in mode) return mode;
   if (mode.prefixes.size > 1) yield;
@@ -123,7 +118,7 @@ function* tracking(
 function* parseTracking(
   context: ServerContext,
   args: readonly Buffer[],
-): Steps<ClientTracking | ErrorReply> {
+): Work<ClientTracking | ErrorReply> {
   const mode = new ClientTracking();
   for (let at = 3, count = 1; at < args.length; at += 1, count += 1) {
     if (count % prefixesOfStep === 0) yield;

@@ -15,9 +15,9 @@ import {
   describeAll,
   findCommand,
   KnownCommands,
+  type Work,
 } from '../../../sqlite-sm/internal.js';
 import type { CommandFacts } from '../command-facts.js';
-import type { Steps } from '../connection/steps.js';
 import type { ServerContext } from '../server-context.js';
 import { container, helpRow } from './containers.js';
 import { refusalOfPattern } from './patterns.js';
@@ -76,7 +76,7 @@ function* allDocs(
   context: ServerContext,
   args: readonly Buffer[],
   protocol: ProtocolVersion,
-): Steps<Reply> {
+): Work<Reply> {
   const commands = knownAt(context);
   const { answer } = commandQuestions.docs!;
   const discarded = new ReplyBuffer();

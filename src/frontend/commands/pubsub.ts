@@ -4,12 +4,18 @@
 // Redis to its clients, so it counts the subscribers of the whole cluster (`runEverywhere`).
 
 import { errorReply, type Reply, severalReplies } from '../../../resp/internal.js';
-import { arg, type CommandKeys, keySlot, NameMap } from '../../../sqlite-sm/internal.js';
+import {
+  arg,
+  type CommandKeys,
+  finish,
+  keySlot,
+  NameMap,
+  type Work,
+} from '../../../sqlite-sm/internal.js';
 import { crossSlotReply, movedReply, slotNotServedReply } from '../../link/index.js';
 import type { Message } from '../../pubsub/index.js';
 import type { SubscriptionKind } from '../connection/client-subscriptions.js';
 import type { Session } from '../connection/session.js';
-import { finish, type Steps } from '../connection/steps.js';
 import type { ServerContext } from '../server-context.js';
 import { container, helpRow, subcommandSyntaxError } from './containers.js';
 import { refusalOfPattern } from './patterns.js';
@@ -24,7 +30,7 @@ type Begin = (
 
 /** For a command whose reply may be queued behind the matching of many patterns. */
 function queued(begin: Begin): Pick<Subcommand, 'run' | 'steps'> {
-  function* steps(context: ServerContext, _: Session, args: readonly Buffer[]): Steps<Reply> {
+  function* steps(context: ServerContext, _: Session, args: readonly Buffer[]): Work<Reply> {
     let result: Reply | undefined;
     begin(context, args, (reply) => {
       result = reply;

@@ -8,19 +8,18 @@ import {
   type Reply,
   verbatim,
 } from '../../../resp/internal.js';
-import { arg, redisVersionAt } from '../../../sqlite-sm/internal.js';
+import { arg, finish, redisVersionAt, type Work } from '../../../sqlite-sm/internal.js';
 import type { PortParameters, SettingsChange } from '../../options/index.js';
 import { auditOf } from '../audit.js';
 import { notMemberReply } from '../client-errors.js';
 import type { Session } from '../connection/session.js';
-import { finish, type Steps } from '../connection/steps.js';
 import type { ServerContext } from '../server-context.js';
 import { setDefaultPassword } from './acl-changes.js';
 import { container, helpRow } from './containers.js';
 import { refusalOfPattern } from './patterns.js';
 import { type Blocking, lowerCase, type ServerCommand, type Subcommands } from './table.js';
 
-function* configGet(context: ServerContext, _: Session, args: readonly Buffer[]): Steps<Reply> {
+function* configGet(context: ServerContext, _: Session, args: readonly Buffer[]): Work<Reply> {
   const search = context.settings.search(portParameters(context));
   for (const pattern of args.slice(2)) {
     const refusal = refusalOfPattern(pattern);

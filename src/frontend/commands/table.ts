@@ -1,10 +1,9 @@
 // Server commands: those that need no data.
 
 import type { Reply } from '../../../resp/internal.js';
-import type { Command } from '../../../sqlite-sm/internal.js';
+import type { Command, Work } from '../../../sqlite-sm/internal.js';
 import type { CommandFacts, SubcommandFacts } from '../command-facts.js';
 import type { Session } from '../connection/session.js';
-import type { Steps } from '../connection/steps.js';
 import type { ServerContext } from '../server-context.js';
 
 export interface AwaitedKeys {
@@ -94,7 +93,7 @@ export interface ServerCommand extends CommandFacts {
 
 export type Run = (context: ServerContext, session: Session, args: readonly Buffer[]) => Reply;
 
-export type RunInSteps = (...call: Parameters<Run>) => Steps<Reply> | undefined;
+export type RunInSteps = (...call: Parameters<Run>) => Work<Reply> | undefined;
 
 export type Block = (...call: Parameters<Run>) => Blocking | Reply | undefined;
 
