@@ -9,6 +9,7 @@
 // counting goes on from there.
 
 import { BudgetError } from './errors.js';
+import { prices } from './prices.js';
 import type { LuaObject } from './values.js';
 
 export interface HeapLimits {
@@ -22,10 +23,8 @@ export interface HeapLimits {
   readonly largeTableNodeSteps?: number;
 }
 
-const bytesPerStep = 64;
 /** V8 gives each larger piece pages of its own. */
 const largeBytesMin = 256 * 1024;
-const largeBytesPerStep = 16;
 const largeTableNodesMin = 8192;
 
 export class Heap {
@@ -89,8 +88,8 @@ export class Heap {
   /** To be called before the memory is used. */
   allocate(bytes: number): void {
     this.#room -= bytes;
-    if (bytes >= bytesPerStep) {
-      const unit = bytes < largeBytesMin ? bytesPerStep : largeBytesPerStep;
+    if (bytes >= prices.bytesPerStep) {
+      const unit = bytes < largeBytesMin ? prices.bytesPerStep : prices.largeBytesPerStep;
       this.spend(Math.floor(bytes / unit));
     }
     if (this.#room < 0) this.#makeRoom(bytes);

@@ -4,6 +4,7 @@ import { compile } from '../compiler.js';
 import { ArgumentError, CallError, LuaError, LuaSyntaxError, OperationError } from '../errors.js';
 import { Closure, type Machine, type NativeBody, placeText, Userdata } from '../machine.js';
 import { isSame, rawSet, readNumber, readonlyTable, toText } from '../operations.js';
+import { prices } from '../prices.js';
 import { LuaTable } from '../table.js';
 import { isTrue, LuaObject, typeNameOf, type Value } from '../values.js';
 import {
@@ -33,8 +34,6 @@ function error(machine: Machine, args: Arguments): never {
   throw new LuaError(placeText(machine.placeAt(level)) + toText(machine.heap, value));
 }
 
-const errorSteps = 50;
-
 /** Returns true and the results, or false and the value of the error that was caught. */
 function protect(
   machine: Machine,
@@ -46,7 +45,7 @@ function protect(
     return [true, ...run()];
   } catch (error) {
     const { value } = machine.caught(error);
-    heap.spend(errorSteps);
+    heap.spend(prices.error);
     if (typeof value === 'string') heap.allocate(value.length);
     return [false, handle(value)];
   }

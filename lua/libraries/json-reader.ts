@@ -4,6 +4,7 @@
 import { CallError } from '../errors.js';
 import type { Heap } from '../heap.js';
 import { parseNumber } from '../numbers.js';
+import { prices } from '../prices.js';
 import { LuaTable } from '../table.js';
 import type { Value } from '../values.js';
 
@@ -55,8 +56,6 @@ const escapes: Readonly<Record<string, string>> = {
   f: '\f',
   r: '\r',
 };
-
-const escapeSteps = 20;
 
 export class JsonReader {
   readonly #text: string;
@@ -203,7 +202,7 @@ export class JsonReader {
       const character = text[this.#at];
       if (character === '"') break;
       if (character !== '\\') return token('unexpected end of string', this.#at);
-      this.#options.heap.spend(escapeSteps);
+      this.#options.heap.spend(prices.decodedJsonEscape);
       const letter = text[this.#at + 1] ?? '';
       if (letter === 'u') {
         const code = this.#readCode();

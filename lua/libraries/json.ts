@@ -6,6 +6,7 @@
 import { ArgumentError, CallError } from '../errors.js';
 import type { Machine, NativeBody } from '../machine.js';
 import { generalText, stepsOfText } from '../numbers.js';
+import { prices } from '../prices.js';
 import { LuaTable } from '../table.js';
 import { isTrue, typeNameOf, type Value } from '../values.js';
 import { type Arguments, checkInt, checkOption, checkText } from './arguments.js';
@@ -61,7 +62,6 @@ const escapes: Readonly<Record<string, string>> = {
   '\\': '\\\\',
 };
 
-const escapeSteps = 20;
 /** JavaScript looks for all matches before it replaces the first. */
 const pieceLength = 4096;
 
@@ -76,7 +76,7 @@ function encodeText(machine: Machine, text: string): string {
 
 function escaped({ heap }: Machine, text: string): string {
   return text.replace(/["/\\]|[^ -~\x80-\xff]/g, (character) => {
-    heap.spend(escapeSteps);
+    heap.spend(prices.encodedJsonEscape);
     const code = character.charCodeAt(0).toString(16).padStart(4, '0');
     return escapes[character] ?? `\\u${code}`;
   });

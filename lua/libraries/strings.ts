@@ -7,6 +7,7 @@ import type { Heap } from '../heap.js';
 import { type Machine, Native } from '../machine.js';
 import { index, toText } from '../operations.js';
 import { Matcher } from '../patterns.js';
+import { prices } from '../prices.js';
 import { LuaTable } from '../table.js';
 import { partOf } from '../text.js';
 import { isTrue, typeNameOf, type Value } from '../values.js';
@@ -216,10 +217,6 @@ function fillTemplate({ heap }: Machine, template: string): Replacement {
 
 // ------------------------------------------------------------------------------ format
 
-const formatSteps = 20;
-/** The digits of a fraction take longer. */
-const fractionSteps = 100;
-
 function format(machine: Machine, args: Arguments): Value {
   const template = checkText(machine.heap, args, 1);
   let result = '';
@@ -237,7 +234,7 @@ function format(machine: Machine, args: Arguments): Value {
     position++;
     if (position > args.length) throw new ArgumentError(position, 'no value');
     const { specification, end } = readSpecification(template, percent + 1);
-    machine.heap.spend(formatSteps);
+    machine.heap.spend(prices.format);
     const item = formatItem(machine, args, position, specification);
     machine.heap.allocate(item.length);
     result += item;
@@ -270,7 +267,7 @@ function formatItem(
     case 'f':
     case 'g':
     case 'G':
-      heap.spend(fractionSteps);
+      heap.spend(prices.fraction);
       return formatNumber(checkNumber(args, position), specification);
     case 'q': {
       const text = checkText(heap, args, position);

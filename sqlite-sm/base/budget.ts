@@ -16,6 +16,7 @@
 // Scripts draw on the same budget: see script-compiler/script-budget.ts.
 
 import { errorReply } from '../../resp/internal.js';
+import { elementPrices } from './prices/keyspace.js';
 import { applyVersionMax, type Features, featuresAt, type Prices, pricesAt } from './versions.js';
 
 /**
@@ -37,18 +38,8 @@ export const loneCommandFactor = 4;
 /** How often the steps of the scripts in one entry are halved at most: see `beginScript`. */
 const halvingsMax = 10;
 
-const elementSteps = 10;
-/** For an index in memory and a row for live.db. */
-const changeSteps = 130;
-const lateChangeSteps = 2000;
-/** A call finds its key and logs it for the undo, besides what it does to elements. */
-const changesPerScriptWrite = 2;
-const bytesPerStep = 64;
-const comparisonsPerStep = 8;
-/** A hash takes much longer than a copy. The price of a search covers a short name. */
-const hashedBytesPerStep = 2;
+/** The price of a search or a change covers a name or an element of this length. */
 const shortNameBytes = 64;
-const removedNameByteSteps = 2;
 /** The work between two calls of `onProgress`, in steps, and the least that a charge counts as. */
 const progressSteps = 20_000;
 const chargeSteps = 20;
@@ -65,8 +56,9 @@ export interface Allowance {
    */
   changeWeight: number;
   /**
-   * Changes left before each costs `lateChangeSteps` more. A record that has made so many has
-   * outgrown the processor's caches and has much to undo. Infinite in apply versions below 9.
+   * Changes left before each costs `elementPrices.lateChange` more. A record that has made so
+   * many has outgrown the processor's caches and has much to undo. Infinite in apply versions
+   * below 9.
    */
   cheapChanges: number;
   /** Scripts whose compilation it has paid for, by `keyOfSource`. */
@@ -216,7 +208,7 @@ export class Budget {
 
   /** An element is looked up by a name of so many bytes. */
   findName(byteLength: number): void {
-    if (byteLength > shortNameBytes) this.spend(byteLength / hashedBytesPerStep);
+    if (byteLength > shortNameBytes) this.spend(byteLength / elementPrices.hashedBytesPerStep);
   }
 
   /** An element of so many bytes is hashed or gets new memory. Its price covers a short one. */
@@ -226,25 +218,25 @@ export class Budget {
 
   /** Elements with names of so many bytes leave an index, and an undo may put them back. */
   removeNames(byteLength: number): void {
-    this.spend(this.left.changeWeight * removedNameByteSteps * byteLength);
+    this.spend(this.left.changeWeight * elementPrices.removedNameByte * byteLength);
   }
 
   /** So many elements are looked at. */
   visit(count: number): void {
-    this.spend(count * elementSteps);
+    this.spend(count * elementPrices.visit);
   }
 
   /** So many elements are added, changed or removed. */
   change(count: number): void {
     const weight = this.left.changeWeight;
     if (weight === 0) return;
-    this.spend(weight * count * changeSteps);
+    this.spend(weight * count * elementPrices.change);
     this.#countChanges(count);
   }
 
   /** A script has called a write command. */
   scriptWrite(): void {
-    if (this.left.changeWeight !== 0) this.#countChanges(changesPerScriptWrite);
+    if (this.left.changeWeight !== 0) this.#countChanges(elementPrices.changesPerScriptWrite);
   }
 
   /** A script has failed. `cheapChanges`: as it began. Undoing its changes counts them again. */
@@ -258,17 +250,18 @@ export class Budget {
     const { left } = this;
     const cheap = Math.min(count, left.cheapChanges);
     left.cheapChanges -= cheap;
-    if (cheap < count) this.spend((count - cheap) * lateChangeSteps);
+    if (cheap < count) this.spend((count - cheap) * elementPrices.lateChange);
   }
 
   /** So many bytes are looked at. */
   read(byteLength: number): void {
-    if (byteLength >= bytesPerStep) this.spend(byteLength / bytesPerStep);
+    if (byteLength >= elementPrices.bytesPerStep)
+      this.spend(byteLength / elementPrices.bytesPerStep);
   }
 
   /** A pattern is compared with a text: at worst all of it from every byte on. */
   match(pattern: Uint8Array, text: Uint8Array): void {
-    this.spend((pattern.length * text.length) / comparisonsPerStep);
+    this.spend((pattern.length * text.length) / elementPrices.comparisonsPerStep);
   }
 
   /** So many bytes are about to be written, or to be kept in another form. */

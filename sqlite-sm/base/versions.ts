@@ -191,7 +191,7 @@ export const featureVersions = {
 
 /**
  * The first apply version of each price that some groups do not have, and its steps. It is 0 in
- * lower versions. The prices that all groups have are in budget.ts.
+ * lower versions. The other prices are in prices/.
  */
 const priceVersions = {
   flush: [featureVersions.chargedFlushes, 50_000],

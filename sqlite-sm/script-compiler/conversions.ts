@@ -21,15 +21,15 @@ import {
   verbatimBytes,
   withoutBulks,
 } from '../../resp/internal.js';
+import { luaPrices } from '../base/prices/scripts.js';
 
-const valueSteps = 10;
 const valueBytes = 16;
 /** The memory of each text in a script's reply, besides its bytes. */
 const bufferBytes = 40;
 
 /** `protocol`: what the script has chosen by `redis.setresp`. */
 export function toValue(heap: Heap, reply: Reply, protocol: ProtocolVersion): Value {
-  heap.spend(valueSteps);
+  heap.spend(luaPrices.convertedValue);
   if (reply instanceof Uint8Array) return bytesToText(heap, reply);
   if (typeof reply === 'string') return bytesOf(reply);
   if (typeof reply === 'number') return reply;
@@ -148,7 +148,7 @@ export interface Returning {
 /** Converts a value that a script has returned. */
 export function toReply(returning: Returning, value: Value, depth = 0): Reply {
   const { heap, protocol } = returning;
-  heap.spend(valueSteps);
+  heap.spend(luaPrices.convertedValue);
   heap.allocate(valueBytes);
   takeBytes(returning, valueBytes);
   if (typeof value === 'string') {

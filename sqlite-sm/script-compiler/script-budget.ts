@@ -6,25 +6,16 @@
 import type { Buffer } from 'node:buffer';
 import { Heap, type HeapLimits } from '../../lua/index.js';
 import { BeyondBudgetError, type Budget } from '../base/budget.js';
+import { luaPrices, scriptPrices } from '../base/prices/scripts.js';
 import { featuresAt } from '../base/versions.js';
 
-// Prices in steps of a record. Changing one needs a new apply version. A record pays for one script
-// that reaches its own step limit, or for a loop of a million simple writes.
-const luaStepPrice = 14;
-const callPrice = 400;
-/** `callPrice` covers so many. */
+/** `scriptPrices.call` covers so many arguments, and keys of this length. */
 const usualArgumentCount = 8;
-/** A key is hashed several times for each call. `callPrice` covers a short one. */
-const keyBytePrice = 1;
 const shortKeyBytes = 64;
-const sourceBytePrice = 12;
-const tokenPrice = 600;
 /** Memory of the compiled code. */
 const tokenBytes = 100;
 /** Over several groups a script may keep an eighth of the bytes: more fits into no commit. */
 const crossGroupKeepFactor = 8;
-/** Where a call is not charged to the record, it counts as this many Lua steps. */
-export const callLuaSteps = 60;
 
 /** As in `Keyspace`. */
 interface Payer {
@@ -44,17 +35,17 @@ export function chargesScripts({ applyVersion, isOutsideLog, declared }: Payer):
 
 /** To be called before `source` is compiled, even if a cache has it: caches differ by replica. */
 export function chargeSource(budget: Budget, source: string): void {
-  budget.spend(sourceBytePrice * source.length);
+  budget.spend(scriptPrices.sourceByte * source.length);
 }
 
 /** To be called afterwards, also when the source has an error. */
 export function chargeTokens(budget: Budget, tokenCount: number): void {
-  budget.spend(tokenPrice * tokenCount);
+  budget.spend(scriptPrices.token * tokenCount);
   budget.write(tokenBytes * tokenCount);
 }
 
 export function chargeLuaSteps(budget: Budget, steps: number): void {
-  budget.spend(luaStepPrice * steps);
+  budget.spend(scriptPrices.luaStep * steps);
 }
 
 /** The limits of one run of a script. */
@@ -90,8 +81,8 @@ export class ScriptBudget {
 
   /** The script calls a command. `settle` follows when the command is done. */
   beginCall(): void {
-    if (this.#chargesCalls) this.#record?.spend(callPrice);
-    else this.heap.spend(callLuaSteps);
+    if (this.#chargesCalls) this.#record?.spend(scriptPrices.call);
+    else this.heap.spend(luaPrices.call);
     this.settle();
   }
 
@@ -111,7 +102,7 @@ export class ScriptBudget {
   useKeys(keys: readonly Buffer[]): void {
     if (keys.length > 1) this.#record?.spendFor('furtherScriptKey', keys.length - 1);
     for (const { length } of keys) {
-      if (length > shortKeyBytes) this.#record?.spend(keyBytePrice * length);
+      if (length > shortKeyBytes) this.#record?.spend(scriptPrices.keyByte * length);
     }
   }
 
@@ -133,10 +124,10 @@ export class ScriptBudget {
     const wanted = this.#heapSteps - heap.steps;
     this.#ownSteps -= wanted;
     // The heap refuses a long operation before it is done.
-    record.left.steps -= luaStepPrice * Math.min(wanted, this.#heapSteps + 1);
+    record.left.steps -= scriptPrices.luaStep * Math.min(wanted, this.#heapSteps + 1);
     if (this.#ownSteps < 0) return;
     if (record.left.steps < 0) throw new BeyondBudgetError();
-    heap.steps = Math.min(this.#ownSteps, Math.floor(record.left.steps / luaStepPrice));
+    heap.steps = Math.min(this.#ownSteps, Math.floor(record.left.steps / scriptPrices.luaStep));
     this.#heapSteps = heap.steps;
   }
 }

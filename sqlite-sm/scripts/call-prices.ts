@@ -5,36 +5,27 @@
 
 import type { Buffer } from 'node:buffer';
 import type { Heap } from '../../lua/index.js';
+import { callPrices } from '../base/prices/scripts.js';
 import type { Command } from '../keyspace/command-api/table.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 import { slabBlockBytesMax } from '../memory/slabs.js';
 
-const visitSteps = 10;
-const distanceSteps = 80;
 /** A sorted set with so few elements may have to be sorted for each command. */
 const unsortedMax = 512;
-const sortSteps = 3;
-const bytesPerStep = 32;
-const registerBytesPerStep = 4;
-const newBytesPerStep = 16;
-/** LCS compares two strings in a table. */
-const cellsPerStep = 4;
-/** For a visit of all hash slots. */
-export const slotsSteps = 1000;
 
 type Charge = (heap: Heap, keyspace: Keyspace, keys: readonly Buffer[]) => void;
 
 /** The first row that matches the name of a command applies. */
 const charges: readonly (readonly [RegExp, Charge])[] = [
-  [/^copy$/, both(perByte(bytesPerStep), perElement(visitSteps))],
-  [/^(?:move|rename|renamenx)$/, perByte(bytesPerStep)],
-  [/^geo(?:radius|search)/, perElement(distanceSteps)],
-  [/^(?:[sz](?:union|inter|diff)|zremrange|zrangestore$|[hsz]scan)/, perElement(visitSteps)],
-  [/^(?:sort|lrem|lpos|linsert|ltrim|memory\|usage$)/, perElement(visitSteps)],
+  [/^copy$/, both(perByte(callPrices.bytesPerStep), perElement(callPrices.visit))],
+  [/^(?:move|rename|renamenx)$/, perByte(callPrices.bytesPerStep)],
+  [/^geo(?:radius|search)/, perElement(callPrices.distance)],
+  [/^(?:[sz](?:union|inter|diff)|zremrange|zrangestore$|[hsz]scan)/, perElement(callPrices.visit)],
+  [/^(?:sort|lrem|lpos|linsert|ltrim|memory\|usage$)/, perElement(callPrices.visit)],
   [/^h(?:getall|keys|vals|randfield)$/, perKey(stepsOfExpiredFields)],
   [/^z(?:rev)?range/, perKey(stepsOfSorting)],
-  [/^bit(?:count|op|pos)/, perByte(bytesPerStep)],
-  [/^pf/, perByte(registerBytesPerStep)],
+  [/^bit(?:count|op|pos)/, perByte(callPrices.bytesPerStep)],
+  [/^pf/, perByte(callPrices.registerBytesPerStep)],
   [/^lcs$/, chargeComparison],
   [/^(?:keys|scan|flushall|flushdb)$/, chargeAllKeys],
   [/^h?incrbyfloat$/, fixed(200)],
@@ -65,11 +56,11 @@ export function canGrowString({ name }: Command): boolean {
 
 /** A short string is copied for the undo log when a part of it changes. */
 export function stepsOfStringCopy(byteLength: number): number {
-  return byteLength <= slabBlockBytesMax ? Math.floor(byteLength / bytesPerStep) : 0;
+  return byteLength <= slabBlockBytesMax ? Math.floor(byteLength / callPrices.bytesPerStep) : 0;
 }
 
 export function stepsOfGrowth(addedBytes: number): number {
-  return Math.floor(Math.max(0, addedBytes) / newBytesPerStep);
+  return Math.floor(Math.max(0, addedBytes) / callPrices.newBytesPerStep);
 }
 
 function fixed(steps: number): Charge {
@@ -101,19 +92,19 @@ function perElement(steps: number): Charge {
 }
 
 function stepsOfExpiredFields(keyspace: Keyspace, key: Buffer): number {
-  return visitSteps * (keyspace.peekCollection(key)?.expiring?.dueCount ?? 0);
+  return callPrices.visit * (keyspace.peekCollection(key)?.expiring?.dueCount ?? 0);
 }
 
 function stepsOfSorting(keyspace: Keyspace, key: Buffer): number {
   const count = keyspace.peekCollection(key)?.count ?? 0;
-  return count <= unsortedMax ? sortSteps * count : 0;
+  return count <= unsortedMax ? callPrices.sort * count : 0;
 }
 
 function chargeComparison(heap: Heap, { strings }: Keyspace, keys: readonly Buffer[]): void {
   const cells = keys.reduce((product, key) => product * strings.peekLength(key), 1);
-  heap.spend(Math.ceil(cells / cellsPerStep));
+  heap.spend(Math.ceil(cells / callPrices.cellsPerStep));
 }
 
 function chargeAllKeys(heap: Heap, { databases, db }: Keyspace): void {
-  heap.spend(slotsSteps + visitSteps * databases.count(db));
+  heap.spend(callPrices.allSlots + callPrices.visit * databases.count(db));
 }

@@ -17,6 +17,7 @@ import {
 } from '../../resp/internal.js';
 import { databaseCount, shortages } from '../base/command-codec.js';
 import { parseInteger } from '../base/integers.js';
+import { callPrices, luaPrices, scriptPrices } from '../base/prices/scripts.js';
 import { stringType } from '../base/type-codes.js';
 import { featuresAt, featureVersions } from '../base/versions.js';
 import type { CheckedCommand, Refusal } from '../keyspace/command-api/permissions.js';
@@ -34,13 +35,7 @@ import { importRefusal } from '../keyspace/group-state/import-mode.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 import type { ScriptBudget } from '../script-compiler/script-budget.js';
 import { hideClaim } from '../types/stream/commands/reading.js';
-import {
-  canGrowString,
-  chargeCall,
-  slotsSteps,
-  stepsOfGrowth,
-  stepsOfStringCopy,
-} from './call-prices.js';
+import { canGrowString, chargeCall, stepsOfGrowth, stepsOfStringCopy } from './call-prices.js';
 import { type OwnCommand, ownCommands } from './own-commands.js';
 import { refusalOfPartialView } from './partial-views.js';
 import type { LimitedUser } from './script-users.js';
@@ -77,13 +72,8 @@ const commandsOfClients: ReadonlySet<string> = new Set(
   ).split(' '),
 );
 
-/** For `redis.acl_check_cmd`, besides the patterns. */
-const checkSteps = 60;
-const changesPerSearch = 2;
 /** In steps. A call may take long without paying, so progress is reported every few calls. */
 const callWork = 2000;
-/** For each command that COMMAND tells of. */
-const describedSteps = 400;
 /** A message that a script publishes. */
 export interface ScriptMessage {
   readonly channel: Buffer;
@@ -200,7 +190,7 @@ export class ScriptCalls {
   /** `redis.acl_check_cmd`. */
   mayCall(given: readonly Buffer[]): boolean | 'unknown' | 'wrongArity' {
     const args = hideClaim(this.keyspace.applyVersion, given);
-    this.#heap.spend(checkSteps);
+    this.#heap.spend(luaPrices.aclCheck);
     this.#budget.passArguments(args);
     const name = (args[0] as Buffer).toString('latin1').toLowerCase();
     const found = this.#find(args);
@@ -257,7 +247,9 @@ export class ScriptCalls {
     const { orders } = keyspace.keys;
     const { expirySearches } = orders;
     const reply = keyspace.execute(command, this.#settled(command, args));
-    keyspace.budget.change(changesPerSearch * (orders.expirySearches - expirySearches));
+    keyspace.budget.change(
+      scriptPrices.changesPerExpirySearch * (orders.expirySearches - expirySearches),
+    );
     if (command.isWrite) keyspace.budget.scriptWrite();
     // A read's copies are free when the script has the reply: the heap counts the memory that the
     // script keeps.
@@ -382,7 +374,7 @@ export class ScriptCalls {
   }
 
   info(args: readonly Buffer[]): Reply {
-    this.#heap.spend(slotsSteps);
+    this.#heap.spend(callPrices.allSlots);
     this.#observer?.onInfo(args);
     return info(this.keyspace, args);
   }
@@ -392,7 +384,7 @@ export class ScriptCalls {
     const version = Math.max(this.keyspace.applyVersion, featureVersions.commandInfoPrice);
     const known = this.#commands.commands.filter(({ applyVersion = 1 }) => applyVersion <= version);
     const count = args.length > 2 ? args.length - 2 : known.length;
-    this.#heap.spend(describedSteps * count);
+    this.#heap.spend(luaPrices.describedCommand * count);
     return this.#described.describe(this.keyspace, args) ?? unknownCommand;
   }
 

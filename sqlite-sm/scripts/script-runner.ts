@@ -24,6 +24,7 @@ import {
 import { type ErrorReply, errorReply, type Reply } from '../../resp/internal.js';
 import { BeyondBudgetError } from '../base/budget.js';
 import { shortages } from '../base/command-codec.js';
+import { luaPrices } from '../base/prices/scripts.js';
 import { seededRandom } from '../base/random-ranks.js';
 import { featuresAt } from '../base/versions.js';
 import type { Refusal } from '../keyspace/command-api/permissions.js';
@@ -60,7 +61,6 @@ export const scriptLimits = {
   bytes: 96 * 1024 * 1024,
   countsCopies: true,
 };
-const largeTableNodeSteps = 6;
 /** The reply of a script is there several times: as values, as bytes, and as it is sent. */
 const replyBytesMax = 64 * 1024 * 1024;
 /** All commands over several groups wait for such a script, and only a leader runs it. */
@@ -327,7 +327,8 @@ function paysFullCost({ applyVersion, declared }: Keyspace): boolean {
 
 function limitsOf(keyspace: Keyspace): HeapLimits {
   if (keyspace.declared !== undefined) return { ...scriptLimits, steps: crossGroupStepsMax };
-  if (paysFullCost(keyspace)) return { ...scriptLimits, largeTableNodeSteps };
+  if (paysFullCost(keyspace))
+    return { ...scriptLimits, largeTableNodeSteps: luaPrices.largeTableNode };
   return isCorrected(keyspace) ? scriptLimits : releasedLimits;
 }
 

@@ -3,15 +3,13 @@
 
 import { Buffer } from 'node:buffer';
 import { type ErrorReply, errorReply } from '../../resp/internal.js';
+import { luaPrices } from '../base/prices/scripts.js';
 import {
   type CheckedCommand,
   type Permissions,
   type Refusal,
   refusalOf,
 } from '../keyspace/command-api/permissions.js';
-
-/** Comparing a key of so many bytes with a pattern of one, or the reverse, is worth a step. */
-const comparedBytesPerStep = 256;
 
 export interface ScriptUser {
   /** With a character a byte. */
@@ -38,7 +36,7 @@ export class LimitedUser {
   stepsFor(names: readonly Buffer[]): number {
     let bytes = 1;
     for (const name of names) bytes += name.length + 1;
-    return Math.ceil((bytes * this.#byteLength) / comparedBytesPerStep);
+    return Math.ceil((bytes * this.#byteLength) / luaPrices.comparedBytesPerStep);
   }
 
   /** As `redis.acl_check_cmd` tells it: the options of SORT do not count. */

@@ -1,6 +1,7 @@
 // Applies FT.DICTADD, FT.DICTDEL and FT.SYNUPDATE to the catalog.
 
 import { errorReply, okReply, type Reply } from '../../resp/internal.js';
+import { wordListPrices } from '../base/prices/keyspace.js';
 import { isShared } from '../keyspace/group-state/index-catalog.js';
 import { changedList, type WordList } from '../keyspace/group-state/word-lists.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
@@ -15,8 +16,6 @@ export type WordChange = { readonly name: string; readonly words: readonly strin
 const sharedLimits = { lists: 1000, words: 120_000, bytes: 2 * 1024 * 1024 };
 const singleShardLimits = { lists: 100, words: 5000, bytes: 128 * 1024 };
 
-const stepsPerGivenWord = 100;
-
 export function changeWords({ indexes, db, budget }: Keyspace, change: WordChange): Reply {
   const { name, words } = change;
   const kind = change.kind === 'addSynonyms' ? 'synonyms' : 'dictionary';
@@ -28,7 +27,7 @@ export function changeWords({ indexes, db, budget }: Keyspace, change: WordChang
     bytes: 0,
   };
   budget.visit(indexes.lists.length);
-  budget.spend(before.words.length + stepsPerGivenWord * words.length);
+  budget.spend(before.words.length + wordListPrices.givenWord * words.length);
   const after = changedList(before, words, change.kind !== 'removeWords');
   if (after !== before) {
     const lists = indexes.lists.filter((each) => each !== before);

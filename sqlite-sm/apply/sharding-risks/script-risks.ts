@@ -1,12 +1,12 @@
 // Checks the calls of one run of a script.
 
 import type { Buffer } from 'node:buffer';
+import { luaPrices } from '../../base/prices/scripts.js';
 import { singleShardSlot } from '../../base/slot.js';
 import { isWord } from '../../keyspace/command-api/arguments.js';
 import type { Command } from '../../keyspace/command-api/table.js';
 import { keyInOtherDatabase } from '../../keyspace/command-api/used-keys.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
-import { callLuaSteps } from '../../script-compiler/script-budget.js';
 import { ofAllDatabases } from '../../scripts/partial-views.js';
 import type { ScriptObserver } from '../../scripts/script-calls.js';
 import { crossGroupStepsMax } from '../../scripts/script-runner.js';
@@ -55,7 +55,7 @@ export class ScriptRisks implements ScriptObserver {
 
   onReturn(steps: number): void {
     if (this.#hasFailed || !this.#declared.spansSlots) return;
-    if (steps + callLuaSteps * this.#callCount > crossGroupStepsMax) this.#fail('long-script');
+    if (steps + luaPrices.call * this.#callCount > crossGroupStepsMax) this.#fail('long-script');
   }
 
   #needsAllKeys({ name, concernsDatabase }: Command): boolean {

@@ -7,6 +7,7 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { type Element, numberBytes } from '../../base/element.js';
+import { packedPrices } from '../../base/prices/keyspace.js';
 import { codeOf, formOf, storedTypeOf } from '../../base/type-codes.js';
 import { featuresAt } from '../../base/versions.js';
 import { usedFlag, valueInFileFlag } from '../../memory/entries.js';
@@ -27,8 +28,6 @@ const noName = Buffer.alloc(0);
 const rowBytes = 16;
 /** No collection with more elements is packed. A short list has the most. */
 const packedListCountMax = 4096;
-const measureSteps = 4;
-const indexSteps = 100;
 
 export class Collections {
   /** @internal */
@@ -188,7 +187,8 @@ export class Collections {
    */
   chargeUndo(keys: Keys, entry: number): void {
     const size = this.#measurePacked(keys, entry);
-    if (size !== undefined) this.#owner.budget.spend(size.byteLength + indexSteps * size.count);
+    if (size !== undefined)
+      this.#owner.budget.spend(size.byteLength + packedPrices.index * size.count);
   }
 
   /** Undefined when no replica has the elements packed, or the apply version has no such price. */
@@ -198,7 +198,7 @@ export class Collections {
     const collection = this.at(keys, entry);
     if (collection.count > packedListCountMax) return undefined;
     const size = collection.measure();
-    this.#owner.budget.spend(measureSteps * size.count);
+    this.#owner.budget.spend(packedPrices.measure * size.count);
     return size.mayBePacked ? size : undefined;
   }
 

@@ -16,6 +16,7 @@ import {
 import { type DecodedCommand, decodeCommand } from '../../base/command-codec.js';
 import { FatalMachineError } from '../../base/errors.js';
 import { parseInteger } from '../../base/integers.js';
+import { importPrices } from '../../base/prices/keyspace.js';
 import { versionIf } from '../../base/versions.js';
 import * as arg from '../../keyspace/command-api/argument-docs.js';
 import {
@@ -50,8 +51,6 @@ const mayFail = new Set(['function|delete', 'xidmprecord']);
 const ownerBytesMax = 64;
 const positionBytesMax = 256 * 1024;
 const keyBytesMax = 64 * 1024;
-const commandSteps = 300;
-const argumentSteps = 30;
 
 /**
  * An empty owner stands for no import. `*` is any owner, or none. The position counts only when an
@@ -126,7 +125,7 @@ function run(find: Find, keyspace: Keyspace, { db, args }: DecodedCommand): Erro
     return notImportable;
   if (!arityFits(command, args.length) || !changesData(command, args)) return notImportable;
   if (command.subcommands && containerRefusal(command, args)) return notImportable;
-  keyspace.budget.spend(commandSteps + argumentSteps * args.length);
+  keyspace.budget.spend(importPrices.command + importPrices.argument * args.length);
   keyspace.budget.scriptWrite();
   const keys = commandKeys(command, args);
   if (keys.some((key) => key.length > keyBytesMax || !keyspace.owns(db, key))) return foreignKey;

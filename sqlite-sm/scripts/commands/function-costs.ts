@@ -1,11 +1,9 @@
 // What the subcommands of FUNCTION take from the budget of their record.
 
+import { scriptPrices } from '../../base/prices/scripts.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Library } from '../../script-compiler/library.js';
 import { chargesScripts } from '../../script-compiler/script-budget.js';
-
-/** For each function that is indexed by name or listed. */
-const functionSteps = 100;
 
 /** A new library is compiled, and its own code runs. */
 export function chargeNewLibrary(keyspace: Keyspace, library: Library): void {
@@ -17,7 +15,7 @@ export function chargeFunctions(keyspace: Keyspace, libraries: Iterable<Library>
   if (!chargesScripts(keyspace)) return;
   for (const { name, functions } of libraries) {
     const nameBytes = functions.reduce((sum, each) => sum + each.name.length, name.length);
-    keyspace.budget.spend(functionSteps * functions.length);
+    keyspace.budget.spend(scriptPrices.listedFunction * functions.length);
     keyspace.budget.spendFor('functionNameByte', nameBytes);
   }
 }

@@ -6,6 +6,7 @@
 
 import type { Buffer } from 'node:buffer';
 import type { Element } from '../../base/element.js';
+import { bloomPrices } from '../../base/prices/types.js';
 import { ByteArray } from '../../keyspace/containers/byte-array.js';
 import type { CollectionData, ElementNote } from '../../keyspace/containers/collection-data.js';
 import type {
@@ -44,10 +45,6 @@ const ofSubFilter: Record<keyof SubFilter, number> = {
   exponent: 56,
 };
 const subFilterFields = Object.entries(ofSubFilter) as [keyof SubFilter, number][];
-
-/** The price of computing the size of a sub-filter, and of reading its shape. */
-const sizingSteps = 2000;
-const shapeSteps = 50;
 
 /** A filter was created with this shape, or has got this item. */
 export type BloomNote = ElementNote & ({ readonly shape: Shape } | { readonly item: Buffer });
@@ -93,7 +90,7 @@ export class BloomFilter implements Collection {
   }
 
   get shape(): ReturnType<typeof readShape> {
-    this.data.owner.budget.spend(shapeSteps * this.bytes.numberAt(ofHead.subFilterCount));
+    this.data.owner.budget.spend(bloomPrices.shape * this.bytes.numberAt(ofHead.subFilterCount));
     return readShape(this.bytes);
   }
 
@@ -120,7 +117,7 @@ export class BloomFilter implements Collection {
     if (bytes.numberAt(at + ofSubFilter.itemCount) >= bytes.numberAt(at + ofSubFilter.capacity)) {
       const { shape } = this;
       if (shape.options & nonScalingOption) return 'full';
-      data.owner.budget.spend(sizingSteps);
+      data.owner.budget.spend(bloomPrices.sizing);
       const next = nextSubFilter(shape);
       if (next === undefined || isTooLarge([...shape.subFilters, next])) return 'tooLarge';
       at = this.#append(next);
@@ -180,7 +177,7 @@ export class BloomFilter implements Collection {
   #append(subFilter: SubFilter): number {
     const { bytes } = this;
     const at = bytes.length;
-    this.data.owner.budget.spend(sizingSteps);
+    this.data.owner.budget.spend(bloomPrices.sizing);
     bytes.grow(storedLengthOf(subFilter.byteLength));
     for (const [field, offset] of subFilterFields) bytes.setNumber(at + offset, subFilter[field]);
     bytes.setNumber(ofHead.subFilterCount, bytes.numberAt(ofHead.subFilterCount) + 1);

@@ -6,6 +6,7 @@
 
 import { Buffer } from 'node:buffer';
 import type { Budget } from '../../base/budget.js';
+import { jsonPrices } from '../../base/prices/types.js';
 import { depthMax, documentBytesMax, JsonError, tooDeepText, tooLargeText } from './errors.js';
 import { type FloatFormat, floatFormats, inFormat, textOfFloat } from './text/numbers.js';
 import { Output } from './text/output.js';
@@ -46,8 +47,6 @@ const simpleValues = new Map([
   [21, 'true'],
   [22, 'null'],
 ]);
-const itemSteps = 40;
-const roundedSteps = 150;
 
 /** Throws `JsonError`. The result is not canonical yet. */
 export function jsonOfCbor(bytes: Buffer, budget: Budget): Buffer {
@@ -124,7 +123,8 @@ class Decoder {
     const [width, read, format] = type;
     const bytes = this.#take(Number(this.#argument(head & 31)));
     check(bytes.length % width === 0);
-    if (format !== undefined) this.#budget.spend((roundedSteps * bytes.length) / width);
+    if (format !== undefined)
+      this.#budget.spend((jsonPrices.roundedCborNumber * bytes.length) / width);
     const keepsExact = this.#budget.features.exactJsonNumbers;
     let isExact = keepsExact && format !== undefined;
     for (let at = 0; isExact && at < bytes.length; at += width) {
@@ -148,7 +148,7 @@ class Decoder {
 
   #write(text: string): void {
     if (this.#output.length + text.length > documentBytesMax) throw new JsonError(tooLargeText);
-    this.#budget.spend(itemSteps);
+    this.#budget.spend(jsonPrices.cborItem);
     this.#output.add(Buffer.from(text, 'latin1'));
   }
 }

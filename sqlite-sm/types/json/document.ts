@@ -9,6 +9,7 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { type Element, makeElement, numberBytes } from '../../base/element.js';
+import { jsonPrices } from '../../base/prices/types.js';
 import type { CollectionData } from '../../keyspace/containers/collection-data.js';
 import type {
   Collection,
@@ -34,12 +35,6 @@ import { Output } from './text/output.js';
 const packedBytesMax = 32 * 1024;
 /** The rows of more pieces are made at once, so that no write-back has to format many floats. */
 const deferredPiecesMax = 4;
-
-// Prices in steps.
-const editSteps = 25;
-const pieceSteps = 200;
-const cutByteSteps = 0.5;
-const floatSteps = 15;
 
 export const jsonType: CollectionType<JsonDocument> = {
   code: 15,
@@ -93,7 +88,7 @@ export class JsonDocument implements Collection {
     const { sequence, budget } = text;
     const old = sequence.pieces;
     const edits = unordered.toSorted((a, b) => a.from - b.from || a.to - b.to);
-    budget.spend(editSteps * edits.length);
+    budget.spend(jsonPrices.edit * edits.length);
     const firstChanged = sequence.indexAt(edits[0]!.from);
     const pieces = old.slice(0, firstChanged);
     let kept = firstChanged;
@@ -129,15 +124,15 @@ export class JsonDocument implements Collection {
   /** The first of them gets `number`. */
   #addPieces(pieces: Piece[], text: Buffer, number: number): void {
     const { budget } = this.text;
-    budget.spend(cutByteSteps * text.length);
+    budget.spend(jsonPrices.cutByte * text.length);
     for (const [at, each] of cut(text).entries()) {
-      budget.spend(pieceSteps);
+      budget.spend(jsonPrices.piece);
       budget.copy(0);
       const piece = pieceOf(each, pieces.length === 0);
       if (at === 0) piece.number = number;
       else this.#hasUnnumbered = true;
       if (piece.hasFloats) {
-        budget.spend(floatSteps * piece.commaCount);
+        budget.spend(jsonPrices.storedFloat * piece.commaCount);
         this.text.remember(piece, each);
       }
       pieces.push(piece);
@@ -232,7 +227,9 @@ export class JsonDocument implements Collection {
     const { sequence, budget } = this.text;
     for (let at = sequence.indexFrom(from); at < sequence.pieces.length; at++) {
       const piece = sequence.pieces[at]!;
-      budget.spend(piece.hasFloats ? floatSteps * piece.commaCount : floatSteps);
+      budget.spend(
+        piece.hasFloats ? jsonPrices.storedFloat * piece.commaCount : jsonPrices.storedFloat,
+      );
       if (!onElement(makeElement(piece.number, piece.text()))) return;
     }
   }

@@ -4,6 +4,7 @@
 import type { Buffer } from 'node:buffer';
 import type { Budget } from '../../base/budget.js';
 import { isSameName } from '../../base/bytes.js';
+import { jsonPrices } from '../../base/prices/types.js';
 import type { Prices } from '../../base/versions.js';
 import { documentBytesMax } from './errors.js';
 import { type Piece, pieceOf } from './pieces/piece.js';
@@ -11,13 +12,6 @@ import { Sequence } from './pieces/sequence.js';
 import * as c from './text/characters.js';
 import { type JsonNumber, numberOf } from './text/numbers.js';
 import { Output } from './text/output.js';
-
-// Prices in steps.
-const searchSteps = 5;
-const scannedByteSteps = 0.2;
-const skippedPieceSteps = 1;
-const floatSteps = 20;
-const viewSteps = 8;
 
 /** The work between two pauses of a search. */
 const pauseSteps = 20_000;
@@ -48,7 +42,7 @@ export class JsonText {
   /** A search passes no `prices`: with them, its indexes would lose large documents. */
   constructor(sequence: Sequence, budget: Budget, prices?: Prices) {
     this.comparisonSteps = prices?.jsonComparison ?? 0;
-    this.#byteSteps = scannedByteSteps + (prices?.scannedJsonByte ?? 0);
+    this.#byteSteps = jsonPrices.scannedByte + (prices?.scannedJsonByte ?? 0);
     this.#lookupSteps = prices?.jsonLookup ?? 0;
     this.sequence = sequence;
     this.budget = budget;
@@ -89,7 +83,7 @@ export class JsonText {
     if (!piece.hasFloats) return piece.text();
     const known = this.#decoded?.get(piece);
     if (known !== undefined) return known;
-    this.budget.spend(floatSteps * piece.commaCount);
+    this.budget.spend(jsonPrices.readFloat * piece.commaCount);
     const text = piece.text();
     this.remember(piece, text);
     return text;
@@ -106,7 +100,7 @@ export class JsonText {
 
   /** It may be a view, which is valid until the document is saved. */
   slice(start: number, end = this.endOf(start)): Buffer {
-    this.budget.spend(viewSteps + scannedByteSteps * (end - start));
+    this.budget.spend(jsonPrices.view + jsonPrices.scannedByte * (end - start));
     this.#seek(start);
     if (end <= this.#end) return this.#bytes.subarray(start + this.#offset, end + this.#offset);
     const output = new Output(this.budget);
@@ -117,7 +111,7 @@ export class JsonText {
   writeTo(output: Output, start: number, end: number): void {
     output.expect(end - start);
     for (let at = start; at < end; at = this.#end) {
-      this.budget.spend(viewSteps);
+      this.budget.spend(jsonPrices.view);
       this.#seek(at);
       const offset = this.#offset;
       output.add(this.#bytes.subarray(at + offset, Math.min(end, this.#end) + offset));
@@ -125,7 +119,7 @@ export class JsonText {
   }
 
   numberAt(start: number, end?: number): JsonNumber {
-    this.budget.spend(floatSteps);
+    this.budget.spend(jsonPrices.readFloat);
     return numberOf(this.slice(start, end).toString('latin1'));
   }
 
@@ -198,7 +192,7 @@ export class JsonText {
   endOfName(from: number): number {
     this.#seek(from);
     const end = c.endOfString(this.#bytes, from + this.#offset) + 1 - this.#offset;
-    this.budget.spend(scannedByteSteps * (end - from));
+    this.budget.spend(jsonPrices.scannedByte * (end - from));
     return end;
   }
 
@@ -213,14 +207,14 @@ export class JsonText {
     this.#passed = 0;
     const { sequence } = this;
     let index = from >= this.#start && from < this.#end ? this.#index : sequence.indexAt(from);
-    let steps = searchSteps;
+    let steps: number = jsonPrices.search;
     for (let position = from; ; position = this.#end) {
       // The first piece has no summary, but no scan begins at position 0.
       if (position === sequence.startOf(index)) {
         const first = index;
         index = this.#skip(first, commasMax, name);
         position = sequence.startOf(index);
-        steps += skippedPieceSteps * (index - first);
+        steps += jsonPrices.skippedPiece * (index - first);
       }
       if (index !== this.#index) this.#enter(index);
       const end = this.#read(position + this.#offset, commasMax, name) - this.#offset;

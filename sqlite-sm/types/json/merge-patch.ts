@@ -1,6 +1,7 @@
 // JSON Merge Patch (RFC 7396), as edits of a document.
 
 import type { Buffer } from 'node:buffer';
+import { jsonPrices } from '../../base/prices/types.js';
 import type { Edit } from './document.js';
 import type { JsonText } from './json-text.js';
 import * as c from './text/characters.js';
@@ -10,7 +11,6 @@ import { type Child, removalsOf } from './values.js';
 
 /** A patch with more members reads all names of its target once, instead of searching each. */
 const searchedMax = 8;
-const memberSteps = 40;
 
 /** Adds the edits that merge the value at `patchAt` into the one at `start`. */
 export function merge(
@@ -32,7 +32,7 @@ export function merge(
     const name = patch.slice(nameAt, valueAt);
     const from = find(name);
     const isNull = patch.kindAt(valueAt) === 'null';
-    text.budget.spend(memberSteps);
+    text.budget.spend(jsonPrices.mergedMember);
     text.budget.copy(0, 2);
     if (from >= 0 && isNull) removed.push({ from, to: text.endOf(from + name.length) });
     else if (from >= 0) merge(edits, text, from + name.length, patch, valueAt);
@@ -56,7 +56,7 @@ function finderOf(text: JsonText, object: number, count: number): (name: Buffer)
   const positions = new Map<string, number>();
   const keyOf = (name: Buffer): string => keyOfName(name, 0, name.length);
   text.walk(object, (from, start) => {
-    text.budget.spend(memberSteps);
+    text.budget.spend(jsonPrices.mergedMember);
     text.budget.copy(0);
     positions.set(keyOf(text.slice(from, start)), from);
     return true;

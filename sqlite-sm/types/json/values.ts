@@ -1,15 +1,12 @@
 // What commands do with whole values: comparing them, and removing them from their containers.
 
 import { Buffer } from 'node:buffer';
+import { jsonPrices } from '../../base/prices/types.js';
 import { finish, type Work } from '../../base/work.js';
 import type { Edit } from './document.js';
 import type { JsonText } from './json-text.js';
 import * as c from './text/characters.js';
 import { Output } from './text/output.js';
-
-const sortedMemberSteps = 100;
-/** Entering a container costs as much as this many comparisons. */
-const containerComparisons = 7;
 
 /** The text of a value with the members of all objects sorted, which is equal for equal values. */
 export function sortedText(text: JsonText, start: number): Buffer {
@@ -26,7 +23,7 @@ export function* sortText(text: JsonText, start: number): Work<Buffer> {
 function* writeSorted(output: Output, text: JsonText, start: number, end: number): Work {
   if (text.isPauseDue()) yield;
   const first = text.byteAt(start);
-  const steps = text.comparisonSteps * (c.isOpening(first) ? containerComparisons : 1);
+  const steps = text.comparisonSteps * (c.isOpening(first) ? jsonPrices.containerComparisons : 1);
   if (steps > 0) text.budget.spend(steps);
   if (!c.isOpening(first)) return text.writeTo(output, start, end);
   output.addByte(first);
@@ -59,7 +56,7 @@ function* sortedMembers(text: JsonText, object: number): Work<Member[]> {
   for (let from = text.firstChild(object); from >= 0; ) {
     const start = text.endOfName(from);
     const to = text.endOf(start);
-    text.budget.spend(sortedMemberSteps);
+    text.budget.spend(jsonPrices.sortedMember);
     text.budget.copy(0, 2);
     members.push({ name: text.slice(from, start).toString('latin1'), from, start, to });
     if (text.isPauseDue()) yield;

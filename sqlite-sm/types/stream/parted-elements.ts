@@ -13,6 +13,7 @@
 import { Buffer } from 'node:buffer';
 import { putBytes } from '../../base/bytes.js';
 import type { ColdRange, Element, NumberRange } from '../../base/element.js';
+import { streamLookupPrices } from '../../base/prices/types.js';
 import { featuresAt } from '../../base/versions.js';
 import { type CollectionData, rangeMin } from '../../keyspace/containers/collection-data.js';
 import type { Size } from '../../keyspace/containers/collection-type.js';
@@ -27,23 +28,6 @@ import { ReusedBuffer } from './stream-texts.js';
 
 /** The part for what a stream knows of itself: see `stream.ts`. */
 export const headPart = 1;
-
-// Prices in steps, with the feature `streamLookupPrices`.
-const lookupSteps = 100;
-/** An entry is found by going through its page. */
-const entrySteps = 400;
-const rankSteps = 300;
-const visitSteps = 400;
-const copySteps = 200;
-const trimSteps = 10;
-/** For each element of a stream that may be packed: a search passes them all. */
-const passSteps = 4;
-/** The same for a search by rank, which compares them all. */
-const rankPassSteps = 14;
-/** For each element that a visit of such a stream may have to sort. */
-const sortSteps = 100;
-/** The price of all searches by rank of a command, in earlier versions. */
-const releasedSearchSteps = 10_000;
 
 const noName = Buffer.alloc(0);
 const reused = new ReusedBuffer();
@@ -92,7 +76,7 @@ export class PartedElements {
   }
 
   has(name: Uint8Array): boolean {
-    this.#charge(isId(name) ? entrySteps : lookupSteps, name.length);
+    this.#charge(isId(name) ? streamLookupPrices.entry : streamLookupPrices.lookup, name.length);
     if (isId(name)) this.#chargeDiskAt(name);
     return this.#elements.find(name);
   }
@@ -170,7 +154,7 @@ export class PartedElements {
       elements.push(copyOf(element));
       byteLength += element.name.length;
     });
-    this.#charge(copySteps * elements.length, byteLength);
+    this.#charge(streamLookupPrices.copy * elements.length, byteLength);
     return elements;
   }
 
@@ -194,7 +178,7 @@ export class PartedElements {
 
   /** Copies of elements of the first part: their names, and where their values are. */
   copyFirstPart(first: number, end: number, onCopied: OnCopied): void {
-    this.#chargeRank(lookupSteps * Math.max(0, end - first));
+    this.#chargeRank(streamLookupPrices.lookup * Math.max(0, end - first));
     this.#chargeDisk(first, end);
     const indexed = this.#indexed;
     if (indexed !== undefined) return indexed.copyEntries(first, end, onCopied);
@@ -239,7 +223,7 @@ export class PartedElements {
 
   /** As `removeRanks`, in the list, whose names are short. */
   removeListed(first: number, end: number): void {
-    this.#chargeUndoable(visitSteps * (end - first));
+    this.#chargeUndoable(streamLookupPrices.visit * (end - first));
     if (this.#indexed !== undefined) this.#elements.removeListed(first, end);
     else this.#removePacked(packed.sliceList(this.#elements, this.#listedFrom, first, end));
   }
@@ -247,7 +231,10 @@ export class PartedElements {
   /** Removes the first `count` elements of the first part. */
   trim(count: number): void {
     this.#chargeRank();
-    this.#chargeUndoable(trimSteps * count + lookupSteps * Math.min(count, this.#smallCount ?? 0));
+    this.#chargeUndoable(
+      streamLookupPrices.trim * count +
+        streamLookupPrices.lookup * Math.min(count, this.#smallCount ?? 0),
+    );
     const { budget } = this.#data.owner;
     if (countAccess(budget, 1) && this.pages !== undefined) chargeTrim(budget, this.pages, count);
     const indexed = this.#indexed;
@@ -286,7 +273,7 @@ export class PartedElements {
 
   /** For a command that searches by rank. Later versions charge each search instead. */
   chargeReleasedSearch(): void {
-    if (!this.#isCharged) this.#data.owner.budget.spend(releasedSearchSteps);
+    if (!this.#isCharged) this.#data.owner.budget.spend(streamLookupPrices.releasedSearch);
   }
 
   // ---------------------------------------------------------------------------- inside
@@ -331,13 +318,18 @@ export class PartedElements {
   #charge(steps: number, nameBytes = 0): void {
     const { budget } = this.#data.owner;
     if (!this.#isCharged) return budget.noteWork(steps + nameBytes);
-    budget.spend(steps + passSteps * this.#countIfSmall());
+    budget.spend(steps + streamLookupPrices.pass * this.#countIfSmall());
     budget.findName(nameBytes);
   }
 
   #chargeRank(steps = 0, nameBytes = 0): void {
     const passed = this.#isCharged ? this.#countIfSmall() : 0;
-    this.#charge(rankSteps + steps + (rankPassSteps - passSteps) * passed, nameBytes);
+    this.#charge(
+      streamLookupPrices.rank +
+        steps +
+        (streamLookupPrices.rankPass - streamLookupPrices.pass) * passed,
+      nameBytes,
+    );
   }
 
   /** For the entries from one rank up to another, which is excluded. */
@@ -358,12 +350,15 @@ export class PartedElements {
 
   /** So many searches for short names. */
   #chargeEach(count: number): void {
-    if (this.#isCharged) this.#charge(count * (lookupSteps + passSteps * this.#countIfSmall()));
+    if (this.#isCharged)
+      this.#charge(
+        count * (streamLookupPrices.lookup + streamLookupPrices.pass * this.#countIfSmall()),
+      );
   }
 
   #chargeVisit(count: number): void {
     const sorted = this.#isCharged ? Math.min(packedOthersMax, this.#countIfSmall()) : 0;
-    this.#chargeRank(visitSteps * count + sortSteps * sorted);
+    this.#chargeRank(streamLookupPrices.visit * count + streamLookupPrices.sort * sorted);
   }
 
   /** A command alone may remove whatever there is. A script that is undone can do it again. */

@@ -15,6 +15,7 @@
 
 import { Buffer } from 'node:buffer';
 import type { Integer } from '../../base/integers.js';
+import { streamPrices } from '../../base/prices/types.js';
 import { featuresAt } from '../../base/versions.js';
 import type { CollectionData, CollectionOwner } from '../../keyspace/containers/collection-data.js';
 import { ClaimQueue } from './claim-queue.js';
@@ -35,8 +36,6 @@ export const neverActive = -1;
 const pageSize = 100;
 /** Objects for a pending entry in a reply. */
 const objectsOfPending = 3;
-/** The cost of finding a pending entry and updating the claim queue. */
-export const queueSteps = 1000;
 
 export interface Group {
   readonly name: Buffer;
@@ -293,10 +292,10 @@ export class StreamGroups {
     const count = this.countPendingOf(group);
     const first = () => queue.firstIds(limit).map((id) => this.findPending(group, id));
     this.#parts.chargeReleasedSearch();
-    this.#owner.budget.spend(queueSteps * Math.min(limit, count));
+    this.#owner.budget.spend(streamPrices.claimQueue * Math.min(limit, count));
     const found = queue.exists && queue.count === count ? first() : undefined;
     if (found?.every((pending) => pending && queue.has(pending))) return found as Pending[];
-    this.#owner.budget.spend(queueSteps * count);
+    this.#owner.budget.spend(streamPrices.claimQueue * count);
     queue.build(this.pendingFrom(group, undefined));
     this.#queueGroup = 0;
     return first() as Pending[];
@@ -324,7 +323,7 @@ export class StreamGroups {
   #dequeue(group: Group, id: StreamId): void {
     const queue = this.#queueOf(group);
     if (queue === undefined) return;
-    this.#owner.budget.spend(queueSteps);
+    this.#owner.budget.spend(streamPrices.claimQueue);
     const pending = this.findPending(group, id);
     if (pending !== undefined) queue.remove(pending);
   }

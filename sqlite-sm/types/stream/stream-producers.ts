@@ -11,6 +11,7 @@
 
 import { Buffer } from 'node:buffer';
 import type { Budget } from '../../base/budget.js';
+import { streamPrices } from '../../base/prices/types.js';
 import { packedLength, putText, unpackTexts } from './netstrings.js';
 import { headPart, type PartedElements } from './parted-elements.js';
 import { makeId, type StreamId } from './stream-ids.js';
@@ -43,7 +44,6 @@ export interface Produced {
 
 /** More than one, so that expired ids are deleted faster than new ones come. */
 const expiredPerAddition = 3;
-const changeSteps = 2000;
 const factsName = Buffer.from('N');
 const expiryPrefix = Buffer.from('T');
 const colon = 0x3a;
@@ -102,7 +102,7 @@ export class StreamProducers {
     const [first, end] = this.#ranksOf(produced.producer);
     const isFull = end - first >= this.facts.idsMax;
     const [oldest] = isFull ? parts.slice(first, first + 1) : [];
-    this.#budget.spend(changeSteps);
+    this.#budget.spend(streamPrices.producerChange);
     parts.put(headPart, lookupName(produced), values.ofText(produced.id));
     parts.put(headPart, orderName(produced), nothing);
     parts.put(headPart, expiryName(produced), nothing);
@@ -147,7 +147,7 @@ export class StreamProducers {
   }
 
   #remove(produced: Produced): void {
-    this.#budget.spend(changeSteps);
+    this.#budget.spend(streamPrices.producerChange);
     this.#parts.delete(lookupName(produced));
     this.#parts.delete(orderName(produced));
     this.#parts.delete(expiryName(produced));

@@ -2,6 +2,7 @@
 
 import { Buffer } from 'node:buffer';
 import type { Element, OnStored } from '../../base/element.js';
+import { suggestionPrices } from '../../base/prices/types.js';
 import type { CollectionData } from '../../keyspace/containers/collection-data.js';
 import type {
   Collection,
@@ -26,11 +27,6 @@ export type SortedRows = Pick<IndexedElements, 'count' | 'visitRank' | 'detailBl
 const layout: PackedLayout = { hasValues: true, isRankedByName: true };
 /** Fewer than in other types, because each query sorts packed elements. */
 const packedCountMax = 64;
-/** For validating and folding a string. */
-export const textByteSteps = 4;
-const lookupSteps = 100;
-/** A change compares names, with a cache miss for each doubling of the dictionary. */
-const doublingSteps = 20;
 
 export class Dictionary implements Collection {
   readonly data: CollectionData;
@@ -106,8 +102,10 @@ export class Dictionary implements Collection {
   }
 
   #nameToChange(text: Buffer): Buffer {
-    const searchSteps = doublingSteps * (32 - Math.clz32(this.count));
-    this.data.owner.budget.spend(lookupSteps + searchSteps + textByteSteps * text.length);
+    const searchSteps = suggestionPrices.doubling * (32 - Math.clz32(this.count));
+    this.data.owner.budget.spend(
+      suggestionPrices.lookup + searchSteps + suggestionPrices.textByte * text.length,
+    );
     return nameOf(text);
   }
 

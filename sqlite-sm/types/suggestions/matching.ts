@@ -4,6 +4,7 @@
 import { Buffer } from 'node:buffer';
 import type { Budget } from '../../base/budget.js';
 import type { OnStored } from '../../base/element.js';
+import { suggestionPrices } from '../../base/prices/types.js';
 import { foldCase } from './case-folding.js';
 import type { SortedRows } from './dictionary.js';
 
@@ -22,7 +23,6 @@ interface Node extends Range {
   readonly depth: number;
 }
 
-const probeSteps = 25;
 /** Enough for several thousand different characters along the prefix. */
 const fuzzyStepsMax = 5_000_000;
 
@@ -82,7 +82,7 @@ export class Matcher {
       const range = this.#descend(node, from);
       if (range.first === range.end) return;
       found.push(range);
-      this.#steps += 10 * probeSteps;
+      this.#steps += 10 * suggestionPrices.probe;
     };
     for (let node = root; node.first < node.end && node.depth < prefix.length; ) {
       const next = node.depth + widthOf(prefix[node.depth]!);
@@ -136,7 +136,7 @@ export class Matcher {
 
   /** Returns the length of the name. */
   #read(rank: number): number {
-    this.#steps += probeSteps;
+    this.#steps += suggestionPrices.probe;
     this.#rows.visitRank(rank, this.#onName);
     return this.#end - this.#start;
   }

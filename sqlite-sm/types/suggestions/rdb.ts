@@ -5,6 +5,7 @@
 // Strings and payloads end with a zero byte.
 
 import type { Buffer } from 'node:buffer';
+import { suggestionPrices } from '../../base/prices/types.js';
 import { firstVersions } from '../../rdb/file-parts.js';
 import { ModuleReader, ModuleWriter } from '../../rdb/module-values.js';
 import { MalformedRdbError, UnsupportedRdbError } from '../../rdb/rdb-errors.js';
@@ -19,7 +20,6 @@ type Row = readonly [name: Uint8Array, payload: Uint8Array, detail: number];
 
 const moduleType = { name: dictionaryType.name, version: 1 };
 const damaged = 'A suggestion dictionary is damaged';
-const dumpedSteps = 40;
 
 export function loadDictionary(source: ValueReader, version: number): Dictionary {
   if (version !== moduleType.version)
@@ -45,7 +45,7 @@ function readString(reader: ModuleReader): Buffer {
 }
 
 export function dumpDictionary(target: RdbWriter, dictionary: Dictionary): number {
-  dictionary.data.owner.budget.spend(dumpedSteps * dictionary.count);
+  dictionary.data.owner.budget.spend(suggestionPrices.dumpedElement * dictionary.count);
   target.byte(valueTypes.module);
   const writer = new ModuleWriter(target, moduleType);
   writer.unsigned(dictionary.count);

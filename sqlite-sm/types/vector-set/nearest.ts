@@ -4,6 +4,7 @@
 import type { Budget } from '../../base/budget.js';
 import { compareName } from '../../base/bytes.js';
 import type { Element } from '../../base/element.js';
+import { vectorPrices } from '../../base/prices/types.js';
 import type { Work } from '../../base/work.js';
 import type { Filter } from './filter/filter.js';
 import { QueryError } from './query-error.js';
@@ -31,9 +32,6 @@ export interface Hit {
 export const hitsMax = 100_000;
 /** Half a millisecond. */
 const stepsBetweenPauses = 50_000;
-const elementSteps = 30;
-const comparisonSteps = 3;
-const bytesPerStep = 32;
 
 export class Nearest {
   readonly view: VectorSetView;
@@ -50,7 +48,8 @@ export class Nearest {
     this.#budget = budget;
     const { dimensions, quantization } = view.shape;
     const bytes = quantization === 'bin' ? 2 * dimensions : wanted.query.value.length;
-    this.#distanceSteps = elementSteps + Math.ceil(bytes / bytesPerStep);
+    this.#distanceSteps =
+      vectorPrices.distance + Math.ceil(bytes / vectorPrices.comparedBytesPerStep);
   }
 
   /** The hits so far. */
@@ -136,10 +135,12 @@ export class Nearest {
   }
 
   #isFarther(a: Hit, b: Hit): boolean {
-    this.#pay(comparisonSteps);
+    this.#pay(vectorPrices.comparison);
     if (a.distance !== b.distance) return a.distance > b.distance;
     const { name } = a.element;
-    this.#pay(comparisonSteps + Math.floor(name.length / bytesPerStep));
+    this.#pay(
+      vectorPrices.comparison + Math.floor(name.length / vectorPrices.comparedBytesPerStep),
+    );
     return compareName(name, 0, name.length, b.element.name) > 0;
   }
 

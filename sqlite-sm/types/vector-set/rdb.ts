@@ -10,6 +10,7 @@
 // Holt reads no links, and writes those of links.ts in format 0.
 
 import { Buffer } from 'node:buffer';
+import { vectorPrices } from '../../base/prices/types.js';
 import type { Work } from '../../base/work.js';
 import { firstVersions } from '../../rdb/file-parts.js';
 import { ModuleReader, ModuleWriter } from '../../rdb/module-values.js';
@@ -40,13 +41,10 @@ import { isSound, noAttributes, vectorEnd, vectorStart } from './vectors.js';
 const encodingVersion = 0;
 const flags = { projection: 1, attributes: 2 };
 const elementFormatMax = 1;
-const numberSteps = 2;
-const elementSteps = 100;
 /** Half the budget of a command. */
 const linkStepsMax = 500_000_000;
 /** With `linkedVector`. Every set that gets links must still fit into the budget. */
 const linkPriceMax = 800_000_000;
-const chainedSteps = 200;
 /** A quarter of a second, which an entry takes longer for each Redis replica. */
 const replicatedStepsMax = 25_000_000;
 
@@ -90,7 +88,9 @@ export function loadVectorSet(source: ValueReader, version: number): VectorSet {
     reader.unsigned();
     if (reader.unsigned() >= (elementFormatMax + 1) * 2 ** 24) throw newer();
     for (let at = 3; at < numberCount; at++) reader.unsigned();
-    budget.spend(elementSteps + numberSteps * numberCount + Math.ceil(dimensions / 8));
+    budget.spend(
+      vectorPrices.rdbElement + vectorPrices.rdbNumber * numberCount + Math.ceil(dimensions / 8),
+    );
     const value = Buffer.concat([Buffer.alloc(vectorStart), vector, attributes]);
     value.writeBigUInt64LE(reader.bits());
     // Redis writes whatever is in its memory as the range of other vectors.
@@ -132,7 +132,7 @@ export function dumpWithinBudget(writer: RdbWriter, set: VectorSet): number {
   const { shape, count } = set.view;
   const isChained = count * linkSteps(shape) > linkStepsMax;
   const { budget } = set.data.owner;
-  const steps = count * (isChained ? chainedSteps : linkSteps(shape));
+  const steps = count * (isChained ? vectorPrices.chainedElement : linkSteps(shape));
   budget.spend(projectionSteps(shape, budget) + steps);
   if (!isChained) budget.spend(Math.min(budget.prices.linkedVector * count, linkPriceMax - steps));
   return dumpVectorSet(writer, set, isChained);
@@ -151,9 +151,10 @@ function dumpVectorSet(writer: RdbWriter, set: VectorSet, isChained: boolean): n
   const contents = { header, matrix, count, rows: () => rowsOf(set) };
   const { budget } = set.data.owner;
   const links = isChained ? undefined : new Links(header, count);
-  for (const _ of links?.build(() => valuesOf(rowsOf(set))) ?? []) budget.noteWork(elementSteps);
+  for (const _ of links?.build(() => valuesOf(rowsOf(set))) ?? [])
+    budget.noteWork(vectorPrices.rdbElement);
   writer.byte(valueTypes.module);
-  for (const _ of writeSet(writer, contents, links)) budget.noteWork(elementSteps);
+  for (const _ of writeSet(writer, contents, links)) budget.noteWork(vectorPrices.rdbElement);
   return firstVersions.modules;
 }
 

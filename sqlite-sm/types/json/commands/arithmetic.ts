@@ -3,6 +3,7 @@
 import { power, stepsOfPower } from '../../../../lua/index.js';
 import type { Budget } from '../../../base/budget.js';
 import { narrow } from '../../../base/integers.js';
+import { jsonPrices } from '../../../base/prices/types.js';
 import { JsonError } from '../errors.js';
 import { integerMax, type JsonNumber } from '../text/numbers.js';
 
@@ -12,22 +13,18 @@ export interface Operation {
   ofFloats(a: number, b: number, budget: Budget): number;
 }
 
-const integerPowerSteps = 200;
-/** For each step that Lua counts for a power. */
-const floatPowerSteps = 14;
-
 export const addition: Operation = { ofIntegers: (a, b) => a + b, ofFloats: (a, b) => a + b };
 export const multiplication: Operation = { ofIntegers: (a, b) => a * b, ofFloats: (a, b) => a * b };
 export const exponentiation: Operation = {
   ofIntegers(base, exponent, budget) {
-    budget.spend(integerPowerSteps);
+    budget.spend(jsonPrices.integerPower);
     if (exponent < 0n) return undefined;
     if (exponent < 64n) return base ** exponent;
     return base * base > 1n ? undefined : base ** (2n + (exponent % 2n));
   },
   // The results of `**` differ between versions of Node.js.
   ofFloats(base, exponent, budget) {
-    budget.spend(floatPowerSteps * stepsOfPower(base, exponent));
+    budget.spend(jsonPrices.floatPower * stepsOfPower(base, exponent));
     return power(base, exponent);
   },
 };

@@ -5,6 +5,7 @@ import type { Buffer } from 'node:buffer';
 import { errorReply, errors, type Reply, wrongArity } from '../../../../resp/internal.js';
 import { recordLimits } from '../../../base/budget.js';
 import { parseInteger } from '../../../base/integers.js';
+import { jsonPrices } from '../../../base/prices/types.js';
 import {
   type AclCategory,
   type DataCommand,
@@ -22,8 +23,6 @@ import type { JsonKind } from '../text/characters.js';
 import { versionOfPaths } from './path-arguments.js';
 
 export const noKeyText = "ERR could not perform this operation on a key that doesn't exist";
-/** An exception takes much longer than a reply. */
-const errorSteps = 500;
 
 export function noPath({ shown }: Path, more = ''): JsonError {
   return new JsonError(`ERR Path '${shown}' does not exist${more}`);
@@ -207,7 +206,7 @@ export function row(
         return run(keyspace, args);
       } catch (error) {
         if (!(error instanceof JsonError)) throw error;
-        keyspace.budget.spend(errorSteps);
+        keyspace.budget.spend(jsonPrices.error);
         return errorReply(error.message);
       }
     },

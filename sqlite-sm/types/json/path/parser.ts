@@ -3,6 +3,7 @@
 
 import { Buffer, isUtf8 } from 'node:buffer';
 import type { Budget } from '../../../base/budget.js';
+import { jsonPrices } from '../../../base/prices/types.js';
 import { finish, type Work } from '../../../base/work.js';
 import { depthMax, JsonError, tooDeepText } from '../errors.js';
 import { JsonText } from '../json-text.js';
@@ -17,7 +18,6 @@ const dollarPath: Path = { steps: [], isLegacy: false, shown: '$' };
 /** Also for all paths of a command together, because a parsed one takes 250 times its bytes. */
 export const pathBytesMax = 64 * 1024;
 const shownLengthMax = 200;
-const byteSteps = 15;
 /** So many characters are parsed between two pauses. */
 const pauseLength = 512;
 
@@ -47,7 +47,7 @@ export function* parsePathWithPauses(
   if (root !== undefined) return root;
   if (bytes.length > pathBytesMax) throw new JsonError('ERR a path can have at most 64 KiB');
   if (!isUtf8(bytes)) throw new JsonError('ERR the path is not valid UTF-8');
-  budget.spend(byteSteps * bytes.length);
+  budget.spend(jsonPrices.pathByte * bytes.length);
   budget.copy(bytes.length, 1 + (bytes.length >>> 2));
   const given = bytes.toString();
   const isLegacy = !/^\$[.[]/.test(given);

@@ -2,6 +2,7 @@
 // yields, and a command runs it to its end.
 
 import type { Buffer } from 'node:buffer';
+import { jsonPrices } from '../../../base/prices/types.js';
 import { finish, type Work } from '../../../base/work.js';
 import { JsonError } from '../errors.js';
 import type { JsonText } from '../json-text.js';
@@ -20,7 +21,6 @@ export interface Match {
 
 const root: Match = { from: 0, start: 0, depth: 0 };
 const onlyRoot = [root];
-const matchSteps = 10;
 /** Of one step. It limits the memory that matches take on V8's heap. */
 const matchesMax = 4_000_000;
 /** A longer path may need a pause, even if it selects only one value. */
@@ -85,7 +85,7 @@ class Selection {
   }
 
   #match(from: number, start: number, depth: number): Match {
-    this.#text.budget.spend(matchSteps);
+    this.#text.budget.spend(jsonPrices.match);
     if (++this.#heldCount > matchesMax) throw new JsonError('ERR the path selects too many values');
     return { from, start, depth };
   }
@@ -189,7 +189,7 @@ class Selection {
   // ---------------------------------------------------------------------------- filters
 
   #holds(condition: Condition, current: Match): Work<boolean> {
-    this.#text.budget.spend(matchSteps / 2);
+    this.#text.budget.spend(jsonPrices.match / 2);
     switch (condition.kind) {
       case 'or':
       case 'and':
@@ -231,7 +231,7 @@ class Selection {
     const pairCount = lefts.length * rights.length;
     for (let pair = 0; pair < pairCount; pair++) {
       // The price of the condition covers one pair.
-      if (pairCount > 1) budget.spend(matchSteps);
+      if (pairCount > 1) budget.spend(jsonPrices.match);
       const one = this.#operand(left, lefts[Math.floor(pair / rights.length)]!);
       const other = this.#operand(right, rights[pair % rights.length]!);
       if (condition.kind === 'comparison') {

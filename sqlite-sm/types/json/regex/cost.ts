@@ -1,21 +1,8 @@
 // What it costs at most to compile a regular expression, judged by its text. The size of the result
 // says too little: RE2JS expands all repetitions first, and may then discard them.
 
+import { regexPrices } from '../../../base/prices/types.js';
 import { tokensOf } from './tokens.js';
-
-// Prices in steps. Changing one needs a new apply version.
-const patternSteps = 3000;
-const patternByteSteps = 300;
-const instructionSteps = 250;
-const unicodeClassSteps = 20_000;
-const foldedRangeSteps = 500_000;
-/** One that ends with an escape of at most nine bits. */
-const shortFoldedRangeSteps = 10_000;
-/** `\W` within brackets becomes a list of its ranges. */
-const listedClassSteps = 200_000;
-/** Closing a group copies its instructions, and may sort its classes again. */
-const nestedInstructionSteps = 4;
-const nestedClassSteps = 5000;
 
 /** The sizes of the classes, where `\pL` is 1. */
 const classSizes = new Map(Object.entries({ '\\w': 2, '\\W': 2, '\\d': 0.125, '\\D': 0.125 }));
@@ -30,7 +17,7 @@ export function costOf(source: string, hasUnicodeClasses: boolean): PatternCost 
   const isFolded = hasFoldFlag(source);
   /** The counts before each open group. */
   const groups: { instructions: number; classes: number }[] = [];
-  let steps = patternSteps + patternByteSteps * source.length;
+  let steps = regexPrices.pattern + regexPrices.patternByte * source.length;
   let [instructions, classes] = [0, 0];
   /** The instructions that a repetition would repeat. */
   let last = 0;
@@ -44,7 +31,8 @@ export function costOf(source: string, hasUnicodeClasses: boolean): PatternCost 
       // Two for a capture, and one if it ends with nothing.
       instructions += 3;
       last = instructions - before.instructions;
-      steps += nestedInstructionSteps * last + nestedClassSteps * (classes - before.classes);
+      steps +=
+        regexPrices.nestedInstruction * last + regexPrices.nestedClass * (classes - before.classes);
     } else if (kind === 'repeat') {
       const added = last * Math.max(0, token.max - 1) + Math.max(2, token.max - token.min);
       instructions += added;
@@ -53,7 +41,7 @@ export function costOf(source: string, hasUnicodeClasses: boolean): PatternCost 
       if (isFolded) steps += foldingStepsOf(text);
     } else if (kind === 'item') {
       if (hasUnicodeClasses && text === '\\W')
-        steps += isFolded ? foldedRangeSteps : listedClassSteps;
+        steps += isFolded ? regexPrices.foldedRange : regexPrices.listedClass;
     } else if (kind !== 'flags' && kind !== 'classEnd') {
       last = text === '|' || text === '^' || text === '\\A' ? 3 : 1;
       instructions += kind === 'quoted' ? text.length : last;
@@ -61,7 +49,7 @@ export function costOf(source: string, hasUnicodeClasses: boolean): PatternCost 
     // No limit is this high, and the counts stay exact.
     if (instructions > 2 ** 32) break;
   }
-  steps += instructionSteps * instructions + unicodeClassSteps * classes;
+  steps += regexPrices.instruction * instructions + regexPrices.unicodeClass * classes;
   return { instructions, steps };
 }
 
@@ -71,10 +59,11 @@ export function releasedCostOf(source: string): { steps: number; instructionStep
   const rangeCount = hasFoldFlag(source) ? source.split(wideRangeEnd).length - 1 : 0;
   return {
     steps:
-      patternByteSteps * source.length +
-      unicodeClassSteps * classCount +
-      foldedRangeSteps * rangeCount,
-    instructionSteps: instructionSteps + (classCount > 0 ? unicodeClassSteps / 4 : source.length),
+      regexPrices.patternByte * source.length +
+      regexPrices.unicodeClass * classCount +
+      regexPrices.foldedRange * rangeCount,
+    instructionSteps:
+      regexPrices.instruction + (classCount > 0 ? regexPrices.unicodeClass / 4 : source.length),
   };
 }
 
@@ -86,7 +75,9 @@ function hasFoldFlag(source: string): boolean {
 const wideRangeEnd = /-(?:[^ -~]|\\x\{)/;
 
 function foldingStepsOf(range: string): number {
-  if (!wideRangeEnd.test(range)) return range.includes('-\\') ? shortFoldedRangeSteps : 0;
+  if (!wideRangeEnd.test(range)) return range.includes('-\\') ? regexPrices.shortFoldedRange : 0;
   // The alphabets of Europe are near the start of Unicode.
-  return /-[^\u0600-\uffff]$/.test(range) ? 3 * shortFoldedRangeSteps : foldedRangeSteps;
+  return /-[^\u0600-\uffff]$/.test(range)
+    ? 3 * regexPrices.shortFoldedRange
+    : regexPrices.foldedRange;
 }

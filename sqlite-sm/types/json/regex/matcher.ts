@@ -1,6 +1,7 @@
 // Runs a compiled regular expression by Thompson's simulation, which follows all alternatives at
 // once and never backtracks. Unlike the matchers of RE2JS, it can be paused after any character.
 
+import { regexPrices } from '../../../base/prices/types.js';
 import type { Work } from '../../../base/work.js';
 import { type Instruction, isWordCharacter, type Program } from './program.js';
 
@@ -18,17 +19,11 @@ const newline = 0x0a;
 /** Before and after the text. */
 const none = -1;
 
-// Prices in steps.
-const characterSteps = 2;
-const instructionSteps = 3;
-/** An assertion, a large class or a letter of either case needs a lookup in a table. */
-const lookupSteps = 12;
-
 const pauseSteps = 20_000;
 
 function stepsOf({ op, runes: { length } }: Instruction): number {
   const hasLookup = op === ops.assertion || (op === ops.rune && (length === 1 || length > 8));
-  return hasLookup ? lookupSteps : instructionSteps;
+  return hasLookup ? regexPrices.lookup : regexPrices.executedInstruction;
 }
 
 /** Called before each character is compared. It may throw. */
@@ -96,7 +91,7 @@ export class Matcher {
       if (at === 0 || !this.#isAnchored) pending[pendingCount++] = this.#start;
       if (pendingCount === 0) return false;
       let waitingCount = 0;
-      let steps = characterSteps;
+      let steps: number = regexPrices.character;
       let holding = 0;
       let isMatch = false;
       while (pendingCount > 0) {

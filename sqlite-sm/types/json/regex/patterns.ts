@@ -3,6 +3,7 @@
 
 import type { Buffer } from 'node:buffer';
 import type { Budget } from '../../../base/budget.js';
+import { regexPrices } from '../../../base/prices/types.js';
 import type { Prices } from '../../../base/versions.js';
 import type { Work } from '../../../base/work.js';
 import { JsonError } from '../errors.js';
@@ -13,7 +14,6 @@ import { compile, loadLibrary } from './program.js';
 const patternBytesMax = 1024;
 const instructionsMax = 100_000;
 
-const testSteps = 100;
 /** A command pays a surcharge for the steps beyond these, to compile and for each character. */
 const usualSteps = { compiling: 250_000, character: 32 };
 
@@ -129,7 +129,9 @@ export class Patterns {
       return false;
     }
     const subject = readSubject();
-    budget.spend(testSteps + (pricedPatterns ? 0 : subject.length * matcher.instructionCount));
+    budget.spend(
+      regexPrices.test + (pricedPatterns ? 0 : subject.length * matcher.instructionCount),
+    );
     return yield* matcher.test(subject.toString(), (steps) => {
       if (pricedPatterns) this.#spend(steps, usualSteps.character);
       else budget.noteWork(steps);
@@ -163,7 +165,7 @@ export class Patterns {
     const isAffordable = this.#steps <= (this.#unloggedStepsMax ?? Number.POSITIVE_INFINITY);
     if (isAffordable && cost.instructions <= instructionsMax) return;
     // A script may repeat the refusal.
-    this.#budget.spend(testSteps * source.length);
+    this.#budget.spend(regexPrices.test * source.length);
     throw new PatternTooLargeError(
       'ERR the regular expressions are too large. Use fewer, or lower counts of repetitions',
     );

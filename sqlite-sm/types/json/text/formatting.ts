@@ -2,6 +2,7 @@
 
 import type { Buffer } from 'node:buffer';
 import type { Budget } from '../../../base/budget.js';
+import { jsonPrices } from '../../../base/prices/types.js';
 import { colon, comma, endOfToken, isClosing, isOpening } from './characters.js';
 import { Output } from './output.js';
 
@@ -10,8 +11,6 @@ export interface Format {
   newline: Buffer;
   space: Buffer;
 }
-
-const tokenSteps = 12;
 
 /** `text` is canonical. */
 export function formatted(
@@ -29,7 +28,7 @@ export function formatted(
   };
   for (let at = 0, end = 0; at < text.length; at = end) {
     end = endOfToken(text, at, text.length);
-    budget.spend(tokenSteps + (end - at) / 8);
+    budget.spend(jsonPrices.formattedToken + (end - at) / 8);
     const first = text[at]!;
     if (isClosing(first)) level--;
     if (isClosing(first) && !isOpening(text[at - 1]!)) beginLine();

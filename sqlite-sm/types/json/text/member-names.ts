@@ -4,11 +4,11 @@
 import { Buffer } from 'node:buffer';
 import { hash } from 'node:crypto';
 import type { Budget } from '../../../base/budget.js';
+import { jsonPrices } from '../../../base/prices/types.js';
 import { comma, endOfString, hashOf } from './characters.js';
 
 /** Up to so many members, comparing all pairs is quicker than a map. */
 const pairedMax = 48;
-const mappedSteps = 40;
 /** What a member takes here. */
 const memberBytes = 32;
 /** V8 does not hash the contents of very long strings. */
@@ -40,7 +40,7 @@ export class MemberNames {
     this.count = first;
     if (!this.#mayRepeat(first, count)) return end;
     const starts = this.#starts;
-    this.#budget.spend(mappedSteps * (count - first) + (end - starts[first]!) / 8);
+    this.#budget.spend(jsonPrices.mappedMember * (count - first) + (end - starts[first]!) / 8);
     this.#budget.copy(0, count - first);
     const lastByName = new Map<string, number>();
     for (let at = first; at < count; at++) lastByName.set(nameAt(output, starts[at]!), at);

@@ -4,6 +4,7 @@
 
 import { Buffer, isUtf8 } from 'node:buffer';
 import type { Budget } from '../../../base/budget.js';
+import { jsonPrices } from '../../../base/prices/types.js';
 import { depthMax, documentBytesMax, JsonError, tooDeepText, tooLargeText } from '../errors.js';
 import * as c from './characters.js';
 import { MemberNames } from './member-names.js';
@@ -16,12 +17,6 @@ export interface JsonValue {
   readonly depth: number;
 }
 
-// Prices in steps.
-const valueSteps = 30;
-const byteSteps = 0.5;
-const rewrittenSteps = 40;
-const roundedSteps = 150;
-
 /** Every decimal number with so many digits is the shortest text of its float. */
 const exactDigitsMax = 15;
 const safeIntegerDigitsMax = 18;
@@ -32,7 +27,7 @@ const reused = Buffer.allocUnsafeSlow(64 * 1024);
 export function parseJson(input: Buffer, budget: Budget, format?: FloatFormat): JsonValue {
   // White space and escapes may make it longer than its canonical text.
   if (input.length > 2 * documentBytesMax) throw new JsonError(tooLargeText);
-  budget.spend(valueSteps + byteSteps * input.length);
+  budget.spend(jsonPrices.parsedValue + jsonPrices.parsedByte * input.length);
   budget.write(input.length);
   if (!isUtf8(input)) throw new JsonError('ERR the JSON text is not valid UTF-8');
   return new Parser(input, budget, format).parse();
@@ -153,7 +148,7 @@ class Parser {
   }
 
   #unicodeEscape(): void {
-    this.#budget.spend(rewrittenSteps);
+    this.#budget.spend(jsonPrices.rewrittenToken);
     const first = this.#hexUnit();
     let text = String.fromCharCode(first);
     if (first >= 0xd800 && first < 0xe000) {
@@ -201,7 +196,7 @@ class Parser {
       for (let at = start; at < this.#at; at++) this.#output[this.#end++] = input[at]!;
       return true;
     }
-    this.#budget.spend(rewrittenSteps);
+    this.#budget.spend(jsonPrices.rewrittenToken);
     const text = canonicalNumber(input.toString('latin1', start, this.#at), isInteger);
     if (text === undefined) throw this.#error('number out of range', 0);
     this.#write(text);
@@ -218,7 +213,7 @@ class Parser {
 
   /** Rewrites the numbers of the array that has just ended. */
   #round(start: number, format: FloatFormat): void {
-    this.#budget.spend((roundedSteps * (this.#end - start)) / 4);
+    this.#budget.spend((jsonPrices.roundedNumber * (this.#end - start)) / 4);
     const numbers = this.#output.toString('latin1', start, this.#end - 1);
     this.#end = start;
     const keepsExact = this.#budget.features.exactJsonNumbers;

@@ -10,6 +10,7 @@ import {
   type Reply,
 } from '../../../../resp/internal.js';
 import { parseInteger } from '../../../base/integers.js';
+import { streamPrices } from '../../../base/prices/types.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
 import { commandRows } from '../../../keyspace/command-api/rows.js';
@@ -50,15 +51,12 @@ export function parseIdempotence(
   return errorReply(`ERR syntax error, ${option} requires a non-empty ${empty} ID`);
 }
 
-const pairSteps = 500;
-const hashedBytesPerStep = 4;
-
 /** For IDMPAUTO. The order of the fields does not matter. */
 export function idOfFields(fields: readonly Buffer[], budget?: Keyspace['budget']): Buffer {
   const pairs: Buffer[] = [];
   for (let at = 0; at < fields.length; at += 2) {
     const pair = packTexts(fields.slice(at, at + 2));
-    budget?.spend(pairSteps + pair.length / hashedBytesPerStep);
+    budget?.spend(streamPrices.hashedPair + pair.length / streamPrices.hashedBytesPerStep);
     pairs.push(pair);
   }
   const sorted = Buffer.concat(pairs.sort(Buffer.compare));

@@ -5,6 +5,7 @@
 //   ACKED     it is deleted only if all groups have read and acknowledged it
 
 import type { Buffer } from 'node:buffer';
+import { streamPrices } from '../../../base/prices/types.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
 import type { Stream } from '../stream.js';
@@ -20,8 +21,6 @@ export function parsePolicy(option: Buffer): Policy | undefined {
 
 export const policyArgument: arg.Argument = arg.oneOfTokens('condition', policies, arg.optional);
 
-const lookupSteps = 200;
-
 export class References {
   /** No entry after this one may be deleted. */
   readonly lastId: StreamId = idMax;
@@ -34,7 +33,7 @@ export class References {
     this.#policy = policy;
     this.#groups = policy === 'keepref' ? [] : stream.groups.all;
     for (const { name, lastId } of this.#groups) {
-      stream.data.owner.budget.spend(lookupSteps);
+      stream.data.owner.budget.spend(streamPrices.referenceLookup);
       stream.data.owner.budget.read(name.length);
       if (policy === 'acked' && lastId < this.lastId) this.lastId = lastId;
     }
@@ -44,7 +43,7 @@ export class References {
   prepareDelete(id: StreamId): boolean {
     if (id > this.lastId) return false;
     const { groups, data } = this.#stream;
-    data.owner.budget.spend(lookupSteps * (1 + this.#groups.length));
+    data.owner.budget.spend(streamPrices.referenceLookup * (1 + this.#groups.length));
     if (this.#policy === 'acked') return !this.#groups.some((each) => groups.isPending(each, id));
     for (const group of this.#groups) groups.deletePending(group, id);
     return true;

@@ -3,6 +3,7 @@
 import type { Buffer } from 'node:buffer';
 import { type ErrorReply, errorReply, errors, type Reply } from '../../../../resp/internal.js';
 import { add, type Integer, parseInteger } from '../../../base/integers.js';
+import { streamPrices } from '../../../base/prices/types.js';
 import { featuresAt } from '../../../base/versions.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
@@ -10,7 +11,6 @@ import { commandRows } from '../../../keyspace/command-api/rows.js';
 import { firstKey } from '../../../keyspace/command-api/table.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
 import { streamType } from '../stream.js';
-import { queueSteps } from '../stream-groups.js';
 import type { StreamId } from '../stream-ids.js';
 import { idsArgument, invalidId, parseIds } from './arguments.js';
 import { noSuchGroup } from './pending.js';
@@ -86,7 +86,7 @@ function xnack(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (group === undefined) return noSuchGroup(args[1]!, args[2]!);
   const options = parseOptions(args);
   if ('kind' in options) return options;
-  keyspace.budget.spend(queueSteps * options.ids.length);
+  keyspace.budget.spend(streamPrices.claimQueue * options.ids.length);
   let count = 0;
   for (const [id, times] of releasesOf(options.ids, keyspace.applyVersion)) {
     const pending = groups.findPending(group, id);

@@ -8,6 +8,7 @@ import {
   type Reply,
   wrongArity,
 } from '../../../../resp/internal.js';
+import { stringPrices } from '../../../base/prices/types.js';
 import { stringType } from '../../../base/type-codes.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
@@ -18,8 +19,6 @@ import type { Keyspace } from '../../../keyspace/keyspace.js';
 import { xxh3 } from '../xxh3.js';
 
 const digestLength = 16;
-const digestSteps = 500;
-const digestBytesPerStep = 4;
 
 const notDigest = errorReply(`ERR must be exactly ${digestLength} hexadecimal characters`);
 const notString = errorReply('ERR Key should be of string type if conditions are specified');
@@ -52,7 +51,7 @@ export function compare(
 }
 
 function digestOf({ budget }: Keyspace, value: Buffer): string {
-  budget.spend(digestSteps + value.length / digestBytesPerStep);
+  budget.spend(stringPrices.digest + value.length / stringPrices.digestBytesPerStep);
   return xxh3(value).toString(16).padStart(digestLength, '0');
 }
 

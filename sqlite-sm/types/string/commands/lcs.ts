@@ -4,6 +4,7 @@ import { Buffer } from 'node:buffer';
 import type { ErrorReply, Reply } from '../../../../resp/internal.js';
 import { errorReply, errors, mapReply } from '../../../../resp/internal.js';
 import { parseInteger } from '../../../base/integers.js';
+import { stringPrices } from '../../../base/prices/types.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
 import { commandRows } from '../../../keyspace/command-api/rows.js';
@@ -21,7 +22,6 @@ const tooMuchMemory = errorReply(
 
 /** Redis spends four bytes a cell, and at most its default `proto-max-bulk-len`. */
 const cellsMax = (512 * 1024 * 1024) / 4;
-const cellsPerStep = 4;
 
 function lcs(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const left = keyspace.strings.view(args[1] as Buffer);
@@ -32,7 +32,7 @@ function lcs(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const a = left ?? Buffer.alloc(0);
   const b = right ?? Buffer.alloc(0);
   if ((a.length + 1) * (b.length + 1) > cellsMax) return tooMuchMemory;
-  keyspace.budget.spend((a.length * b.length) / cellsPerStep);
+  keyspace.budget.spend((a.length * b.length) / stringPrices.lcsCellsPerStep);
   keyspace.budget.spendFor('subsequenceByte', a.length + b.length);
 
   const found = longestCommonSubsequence(a, b);

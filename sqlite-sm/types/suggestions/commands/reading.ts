@@ -10,10 +10,11 @@ import {
 } from '../../../../resp/internal.js';
 import type { Budget } from '../../../base/budget.js';
 import { parseInteger } from '../../../base/integers.js';
+import { suggestionPrices } from '../../../base/prices/types.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
-import { dictionaryType, type SortedRows, textByteSteps } from '../dictionary.js';
+import { dictionaryType, type SortedRows } from '../dictionary.js';
 import { Matcher } from '../matching.js';
 import { bestOf, type Hit, rankingSteps } from '../ranking.js';
 import { isValidText, textOf, textRule } from '../rows.js';
@@ -28,7 +29,6 @@ interface Options {
 
 /** A query does not pause, so its work has to be bounded. */
 const hitsMax = 5000;
-const querySteps = 300;
 const tooManyHits = errorReply(`ERR FT.SUGGET returns at most ${hitsMax} suggestions. Lower MAX`);
 const tooManyVariants = errorReply(
   'ERR The suggestions have too many different characters for FUZZY',
@@ -59,7 +59,7 @@ function get(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const dictionary = keyspace.read(args[1]!, dictionaryType);
   if (!dictionary) return dictionary === null ? errors.wrongType : [];
   const { budget } = keyspace;
-  budget.spend(querySteps + textByteSteps * prefix.length);
+  budget.spend(suggestionPrices.query + suggestionPrices.textByte * prefix.length);
   const rows = dictionary.sorted();
   const matches = new Matcher(rows, prefix).find(options.isFuzzy, budget);
   if (matches === undefined) return tooManyVariants;

@@ -5,6 +5,7 @@ import { type ErrorReply, errorReply } from '../../../../resp/internal.js';
 import type { Budget } from '../../../base/budget.js';
 import { parseDouble } from '../../../base/doubles.js';
 import { parseInteger } from '../../../base/integers.js';
+import { vectorPrices } from '../../../base/prices/types.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
 import { bytesOf } from '../../../simd/rows.js';
@@ -39,10 +40,6 @@ export function parseWithin(
   return value !== undefined && value >= min && value <= max ? Number(value) : undefined;
 }
 
-const valueSteps = 15;
-/** For normalizing and quantizing. */
-const dimensionsPerStep = 4;
-
 /** `FP32 bytes` or `VALUES count value …`, from `at` on. Undefined if it is invalid. */
 export function parseVector(
   args: readonly Buffer[],
@@ -55,12 +52,12 @@ export function parseVector(
     const dimensions = first.length / 4;
     if (!Number.isInteger(dimensions) || dimensions < 1 || dimensions > dimensionsMax)
       return undefined;
-    budget.spend(Math.ceil(dimensions / dimensionsPerStep));
+    budget.spend(Math.ceil(dimensions / vectorPrices.dimensionsPerStep));
     return { bytes: first, dimensions, end: at + 2 };
   }
   const dimensions = parseWithin(first, 1, Math.min(dimensionsMax, args.length - at - 2));
   if (!isWord(format, 'values') || dimensions === undefined) return undefined;
-  budget.spend(valueSteps * dimensions);
+  budget.spend(vectorPrices.parsedValue * dimensions);
   const values = new Float32Array(dimensions);
   for (let place = 0; place < dimensions; place++) {
     const text = args[at + 2 + place]!;
@@ -72,7 +69,7 @@ export function parseVector(
 }
 
 function parseAny(text: Buffer, budget: Budget): number | undefined {
-  budget.spend(2 * (valueSteps + text.length));
+  budget.spend(2 * (vectorPrices.parsedValue + text.length));
   return parseDouble(text);
 }
 

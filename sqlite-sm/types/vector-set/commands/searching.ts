@@ -12,6 +12,7 @@ import {
 } from '../../../../resp/internal.js';
 import type { Budget } from '../../../base/budget.js';
 import { parseDouble } from '../../../base/doubles.js';
+import { vectorPrices } from '../../../base/prices/types.js';
 import type { Work } from '../../../base/work.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
@@ -48,7 +49,6 @@ interface Options {
 }
 
 const syntaxError = errorReply('ERR syntax error in VSIM command');
-const hitSteps = 100;
 const hitsBetweenPauses = 500;
 
 function defaultOptions(): Options {
@@ -225,7 +225,7 @@ function* replyOfHits(nearest: Nearest, options: Options, budget: Budget): Work<
     return Buffer.from(bytes);
   };
   for (const { element, distance } of yield* nearest.take()) {
-    budget.spend(hitSteps);
+    budget.spend(vectorPrices.hit);
     const name = copy(nameOf(element.name));
     const score = double(scoreOf(distance));
     if (hasAttributes) {
@@ -235,8 +235,8 @@ function* replyOfHits(nearest: Nearest, options: Options, budget: Budget): Work<
       if (hasScores) flat.push(name, score, attributes);
     } else if (hasScores) entries.push([name, score]);
     else names.push(name);
-    steps += hitSteps;
-    if (steps < hitSteps * hitsBetweenPauses) continue;
+    steps += vectorPrices.hit;
+    if (steps < vectorPrices.hit * hitsBetweenPauses) continue;
     steps = 0;
     yield;
   }

@@ -1,11 +1,10 @@
 // Finds members in the attributes of an element. These may be any bytes. As in Redis, they are read
 // as a JSON object only as far as needed, and what is skipped is hardly checked.
 
+import { filterPrices } from '../../../base/prices/types.js';
 import type { Selector } from './parser.js';
 import { List, type Meter, parseNumber, type Value } from './values.js';
 
-const memberSteps = 15;
-const escapeSteps = 8;
 const words = [
   ['true', 1],
   ['false', 0],
@@ -34,7 +33,7 @@ class Reader {
     let missing = selectors.size;
     if (!this.#takes('{')) return undefined;
     do {
-      this.#meter.spend(memberSteps);
+      this.#meter.spend(filterPrices.member);
       const name = this.#next() === '"' ? this.#rawString() : undefined;
       if (name === undefined || !this.#takes(':')) return undefined;
       const selector = selectors.get(name);
@@ -129,14 +128,14 @@ class Reader {
     }
     const text = this.#rawString();
     if (text === undefined || !text.includes('\\')) return text;
-    this.#meter.spend(escapeSteps * text.length);
+    this.#meter.spend(filterPrices.escape * text.length);
     return text.replace(/\\(.)/gs, (_, character: string) => escaped[character] ?? character);
   }
 
   /** A list within the list is equal to 0, whatever it has. */
   #list(): List | undefined {
     const list = new List();
-    this.#meter.spend(memberSteps);
+    this.#meter.spend(filterPrices.member);
     this.#at++;
     if (this.#takes(']')) return list;
     do {

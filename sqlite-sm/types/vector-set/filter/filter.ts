@@ -2,6 +2,7 @@
 
 import type { Buffer } from 'node:buffer';
 import type { Budget } from '../../../base/budget.js';
+import { filterPrices } from '../../../base/prices/types.js';
 import type { Work } from '../../../base/work.js';
 import { QueryError } from '../query-error.js';
 import { selectMembers } from './attributes.js';
@@ -11,10 +12,6 @@ import { isTrue, type Meter, not, Operator, type Value } from './values.js';
 const filterBytesMax = 2 * 1024 * 1024;
 /** A search cannot pause within an element. */
 const elementStepsMax = 1_000_000;
-const parsedByteSteps = 20;
-const callSteps = 30;
-const termSteps = 2;
-const attributeBytesPerStep = 4;
 
 export class Filter implements Meter {
   /** The cost of the last `matches`. */
@@ -26,7 +23,7 @@ export class Filter implements Meter {
   /** Throws `QueryError`. */
   static *parse(text: Buffer, budget: Budget): Work<Filter> {
     if (text.length > filterBytesMax) throw new QueryError('FILTER may have at most 2 MiB');
-    budget.spend(parsedByteSteps * text.length);
+    budget.spend(filterPrices.parsedByte * text.length);
     return new Filter(yield* parseFilter(text), budget);
   }
 
@@ -40,14 +37,14 @@ export class Filter implements Meter {
     this.steps = 0;
     if (attributes.length === 0) return false;
     const { terms, selectors } = this.#program;
-    this.spend(callSteps);
+    this.spend(filterPrices.call);
     let members: Value[] | undefined = [];
     if (selectors.size > 0) {
-      this.spend(Math.ceil(attributes.length / attributeBytesPerStep));
+      this.spend(Math.ceil(attributes.length / filterPrices.attributeBytesPerStep));
       members = selectMembers(attributes.toString('latin1'), selectors, this);
     }
     if (members === undefined) return false;
-    this.spend(termSteps * terms.length);
+    this.spend(filterPrices.term * terms.length);
     const stack = this.#stack;
     let top = -1;
     for (const term of terms) {

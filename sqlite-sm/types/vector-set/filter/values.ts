@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { parseRangeEnd } from '../../../base/doubles.js';
+import { filterPrices } from '../../../base/prices/types.js';
 
 export type Value = number | string | null | List;
 
@@ -13,7 +14,6 @@ export interface Meter {
 
 /** As in Redis, a longer text is no number. */
 const numberLengthMax = 255;
-const conversionSteps = 30;
 
 /** Undefined if the text as a whole is no number. */
 export function parseNumber(text: string): number | undefined {
@@ -26,7 +26,7 @@ export function parseNumber(text: string): number | undefined {
 function numberOf(value: Value, meter: Meter): number {
   if (typeof value === 'number') return value;
   if (typeof value !== 'string') return 0;
-  meter.spend(conversionSteps + Math.min(value.length, numberLengthMax));
+  meter.spend(filterPrices.conversion + Math.min(value.length, numberLengthMax));
   return parseNumber(value) ?? 0;
 }
 
@@ -83,7 +83,7 @@ export class List {
   readonly #converted = new Numbers();
 
   add(item: Value, meter: Meter): void {
-    meter.spend(conversionSteps);
+    meter.spend(filterPrices.conversion);
     if (typeof item === 'number') this.#numbers.add(item);
     else if (typeof item === 'string' && item.length > hashedLengthMax) this.#longTexts.push(item);
     else this.#others.add(item);

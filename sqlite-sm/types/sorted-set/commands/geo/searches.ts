@@ -4,6 +4,7 @@ import { Buffer } from 'node:buffer';
 import { type ErrorReply, errorReply, errors, type Reply } from '../../../../../resp/internal.js';
 import { parseDouble } from '../../../../base/doubles.js';
 import { type Integer, narrow, parseInteger } from '../../../../base/integers.js';
+import { geoPrices } from '../../../../base/prices/types.js';
 import { versionIf } from '../../../../base/versions.js';
 import * as arg from '../../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../../keyspace/command-api/arguments.js';
@@ -151,7 +152,6 @@ function parseSearch(
 
 /** Of BYBOX. */
 const optionLengthMax = 4;
-const vertexSteps = 1000;
 
 /** As `parseOption`. */
 function parsePolygon(
@@ -164,7 +164,7 @@ function parsePolygon(
   if (hasOtherArea || at + 2 >= args.length) return errors.syntax;
   const vertices = parseVertices(args, at + 1);
   if ('kind' in vertices) return vertices;
-  budget.spend(vertexSteps * vertices.length);
+  budget.spend(geoPrices.polygonVertex * vertices.length);
   search.centerIs = 'centroid';
   search.center = centroidOf(vertices);
   search.extent = { vertices };
