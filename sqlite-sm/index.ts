@@ -85,6 +85,22 @@ export { applyVersionMax, type Features, featuresAt, featureVersions } from './b
 export { SqliteStateMachine } from './compat/released-machine.js';
 export type * from './compat/released-members.js';
 export * from './compat/released-names.js';
+export {
+  type Decision,
+  type LoggedStep,
+  packRelease,
+  type Release,
+  readRelease,
+  twoPhaseArgs,
+  twoPhaseSteps,
+  type UnacknowledgedCommit,
+} from './compat/two-phase-records.js';
+export {
+  readSnapshotCommits,
+  type SlotLock,
+  type SnapshotCommits,
+  type TwoPhaseWork,
+} from './compat/two-phase-state.js';
 export { DatabaseSums, type PackedSums } from './generic-commands/redis-digest.js';
 export { flushNeedsAllGroups } from './generic-commands/server.js';
 export * as arg from './keyspace/command-api/argument-docs.js';
@@ -158,22 +174,14 @@ export { noScripts, type ScriptCounts } from './keyspace/group-state/script-stor
 export { isServed, waitNumberBase } from './keyspace/group-state/served-waits.js';
 export type { IncomingMove, OutgoingMove } from './keyspace/group-state/slot-moves.js';
 export {
-  readSnapshotCommits,
   readSnapshotIndexes,
   readSnapshotSlots,
-  type SnapshotCommits,
   type SnapshotSlots,
 } from './keyspace/group-state/snapshot-state.js';
-export {
-  type ChangedContents,
-  type DecidedCommand,
-  type Decision,
-  packRelease,
-  type Release,
-  readRelease,
-  type UnacknowledgedCommit,
+export type {
+  ChangedContents,
+  DecidedCommand,
 } from './keyspace/group-state/two-phase-records.js';
-export type { SlotLock } from './keyspace/group-state/two-phase-state.js';
 export type { ChangeSubscriber, KeyChange, SettledChanges } from './keyspace/key-changes.js';
 export { KeyspaceCounts } from './keyspace/keyspace-counts.js';
 export type { SampleOptions, StateSample } from './machine/audit/state-samples.js';
@@ -186,7 +194,6 @@ export {
 } from './machine/inspect.js';
 export type { MachineListener } from './machine/listener.js';
 export { needsNewerStamp } from './machine/state-reader.js';
-export type { TwoPhaseWork } from './machine/two-phase-work.js';
 export type { UseMeasure } from './memory/access-clock.js';
 export { releaseReply } from './memory/copies.js';
 export { prefetchedMax } from './memory/prefetch.js';
@@ -281,7 +288,6 @@ export { canStoreKeys } from './sharding/moves/moved-keys.js';
 export { SlotCopy } from './sharding/moves/slot-copy.js';
 export { holdersOf } from './sharding/moves/slot-holders.js';
 export { takeSlotsArgs, takeSlotsCommand } from './sharding/take-slots.js';
-export { twoPhaseArgs } from './sharding/two-phase-commit/commands.js';
 export {
   beyondBatch,
   type DryRun,
@@ -289,7 +295,6 @@ export {
   type PartOutcome,
   tooMuchContent,
 } from './sharding/two-phase-commit/dry-run.js';
-export { type LoggedStep, twoPhaseSteps } from './sharding/two-phase-commit/logged-steps.js';
 export type { MachineOptions } from './state-machine.js';
 export type { Disk } from './storage/disk/disk.js';
 export { serveDisk } from './storage/disk/disk-thread.js';

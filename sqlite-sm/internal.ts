@@ -1,5 +1,8 @@
 // What the rest of Holt imports. The package does not export this file, so new names go here.
 // Those of index.ts are public as `holt/sqlite-sm`, and must keep working.
+//
+// Where index.ts exports a wrapper from compat/, as for the machine and for two-phase commits, the
+// export of the same name here takes its place.
 
 export { compareKeysArgs } from './apply/internal-commands/compare-keys.js';
 export { isRefusedOnCopies } from './apply/sharding-risks/commands.js';
@@ -41,11 +44,25 @@ export {
   isShared,
 } from './keyspace/group-state/index-catalog.js';
 export { leftOutReply } from './keyspace/group-state/left-out.js';
-export { readSnapshotCatalog, readSnapshotFeeds } from './keyspace/group-state/snapshot-state.js';
-export { readHold } from './keyspace/group-state/two-phase-records.js';
+export {
+  readSnapshotCatalog,
+  readSnapshotCommits,
+  readSnapshotFeeds,
+  type SnapshotCommits,
+} from './keyspace/group-state/snapshot-state.js';
+export {
+  type Decision,
+  packRelease,
+  type Release,
+  readHold,
+  readRelease,
+  type UnacknowledgedCommit,
+} from './keyspace/group-state/two-phase-records.js';
+export type { SlotLock } from './keyspace/group-state/two-phase-state.js';
 export { isValidTerm, termBytesMax } from './keyspace/group-state/word-lists.js';
 export type { QuickSample } from './machine/audit/state-samples.js';
 export { convertToSnapshot } from './machine/inspect.js';
+export type { TwoPhaseWork } from './machine/two-phase-work.js';
 export { openPayload } from './rdb/footer.js';
 export {
   type SnapshotKey,
@@ -63,8 +80,9 @@ export { lowerCase as lowerCaseOfBytes } from './search/text/case.js';
 export { membership, readMembership } from './search/text/synonyms.js';
 export type { WordChange } from './search/word-changes.js';
 export { deferExpiryArgs, takeValuesArgs } from './sharding/moves/commands.js';
+export { twoPhaseArgs } from './sharding/two-phase-commit/commands.js';
 export { crossGroupArgumentsMax, crossGroupKeysMax } from './sharding/two-phase-commit/limits.js';
-// Takes the place of the class in index.ts, which adds deprecated members.
+export { type LoggedStep, twoPhaseSteps } from './sharding/two-phase-commit/logged-steps.js';
 export { SqliteStateMachine } from './state-machine.js';
 export { ColdCounts, coldReadBoundsMs } from './storage/cold-counts.js';
 export { Database, type WriteStatement } from './storage/database.js';

@@ -85,6 +85,8 @@ export interface MachineOptions extends StateOptions {
    * Without a name, the command threw once, and not when it ran again.
    */
   readonly onCommandFailure?: (error: unknown, commandName: string | undefined) => void;
+  /** @internal For the subclass in compat/. */
+  readonly twoPhaseClass?: typeof TwoPhaseWork;
 }
 
 export class SqliteStateMachine {
@@ -214,7 +216,7 @@ export class SqliteStateMachine {
     const { counts, onCommandFailure } = this.#execution;
     this.cold = this.#state.cold;
     this.coldForecast = new ColdForecast(commands, () => this.#state.keyspace);
-    this.twoPhase = new TwoPhaseWork({
+    this.twoPhase = new (options.twoPhaseClass ?? TwoPhaseWork)({
       state: this.#state,
       commands,
       counts,

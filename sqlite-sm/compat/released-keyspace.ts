@@ -9,8 +9,11 @@ import type { KeyHead, KeyLength, KeyRow } from '../keyspace/key-head.js';
 import { readRandomName } from '../keyspace/key-walks.js';
 import { Keyspace, type KeyspaceOptions } from '../keyspace/keyspace.js';
 import type { Expiry } from '../memory/entries.js';
+import { TwoPhaseState } from './two-phase-state.js';
 
 export class ReleasedKeyspace extends Keyspace {
+  override readonly rounds = new TwoPhaseState(this.twoPhase);
+
   constructor(options: KeyspaceOptions) {
     super({ ...options, types: options.types.map(withReleasedNames) });
   }

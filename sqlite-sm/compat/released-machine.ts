@@ -13,15 +13,16 @@ import type { ProxySession } from '../keyspace/group-state/proxy-sessions.js';
 import type { SampleOptions } from '../machine/audit/state-samples.js';
 import type { MachineListener } from '../machine/listener.js';
 import type { needsNewerStamp } from '../machine/state-reader.js';
-import type { TwoPhaseWork } from '../machine/two-phase-work.js';
 import type { UseMeasure } from '../memory/access-clock.js';
 import type { ScriptMessage } from '../scripts/script-calls.js';
 import { SqliteStateMachine as Core, type MachineOptions } from '../state-machine.js';
 import type { Disk } from '../storage/disk/disk.js';
 import { type OpenedDisk, SqliteDisk } from '../storage/disk/sqlite-disk.js';
 import { ReleasedKeyspace } from './released-keyspace.js';
+import { TwoPhaseWork } from './two-phase-state.js';
 
 export class SqliteStateMachine extends Core {
+  declare readonly twoPhase: TwoPhaseWork;
   /** @deprecated Use `MachineOptions.listener`. */
   onRecord: ((position: number) => void) | undefined;
   /** @deprecated Use `MachineOptions.listener`. */
@@ -51,7 +52,10 @@ export class SqliteStateMachine extends Core {
 
   constructor(options: MachineOptions, opened: OpenedDisk<Disk>) {
     const listener = options.listener ?? listenerOf(() => this);
-    super({ ...options, listener, keyspaceClass: ReleasedKeyspace }, opened);
+    super(
+      { ...options, listener, keyspaceClass: ReleasedKeyspace, twoPhaseClass: TwoPhaseWork },
+      opened,
+    );
   }
 
   /** @deprecated Use `twoPhase`. */

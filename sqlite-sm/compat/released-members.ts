@@ -10,6 +10,7 @@ import type { KeyChanges } from '../keyspace/key-changes.js';
 import type { KeyHead, KeyLength, KeyRow } from '../keyspace/key-head.js';
 import type { Expiry } from '../memory/entries.js';
 import type { Keys } from '../memory/keys.js';
+import type { TwoPhaseState } from './two-phase-state.js';
 
 interface ReleasedCollection extends Collection {
   /** @deprecated Use `data`. */
@@ -40,6 +41,8 @@ declare module '../keyspace/keyspace.js' {
     save(collection: Collection, ignoredType?: CollectionType): void;
     putInPlace(collection: Collection, ignoredType?: CollectionType): void;
     discard(collection: Collection, ignoredType?: CollectionType): void;
+    /** @deprecated Use `SqliteStateMachine.twoPhase`. */
+    readonly rounds: TwoPhaseState;
     /** @deprecated Use `needsNewerStamp`. */
     get needsTick(): boolean;
     /** @deprecated Use `changes.observers`. */

@@ -36,41 +36,15 @@ export type {
   ProxySession as Door,
 } from '../keyspace/group-state/proxy-sessions.js';
 export {
-  /** @deprecated Use `readSnapshotCommits`. */
-  readSnapshotCommits as readSnapshotRounds,
-  /** @deprecated Use `SnapshotCommits`. */
-  type SnapshotCommits as SnapshotRounds,
-} from '../keyspace/group-state/snapshot-state.js';
-export type {
-  /** @deprecated Use `UnacknowledgedCommit`. */
-  UnacknowledgedCommit as Debt,
-} from '../keyspace/group-state/two-phase-records.js';
-export type {
-  /** @deprecated Use `SlotLock`. */
-  SlotLock as Loan,
-} from '../keyspace/group-state/two-phase-state.js';
-export {
   /** @deprecated Use `needsNewerStamp`. */
   needsNewerStamp as needsTick,
 } from '../machine/state-reader.js';
-export type {
-  /** @deprecated Use `TwoPhaseWork`. */
-  TwoPhaseWork as RoundWork,
-} from '../machine/two-phase-work.js';
-export {
-  /** @deprecated Use `twoPhaseArgs`. */
-  twoPhaseArgs as roundArgs,
-} from '../sharding/two-phase-commit/commands.js';
 export {
   /** @deprecated Use `beyondBatch`. */
   beyondBatch as beyondRound,
   /** @deprecated Use `DryRun`. */
   type DryRun as Trial,
 } from '../sharding/two-phase-commit/dry-run.js';
-export {
-  /** @deprecated Use `twoPhaseSteps`. */
-  twoPhaseSteps as stepsOfRounds,
-} from '../sharding/two-phase-commit/logged-steps.js';
 export type {
   /** @deprecated Use `SnapshotEnd`. */
   SnapshotEnd as SnapshotPoint,
@@ -81,6 +55,28 @@ export {
   /** @deprecated Use `waitMsMax`. */
   waitMsMax as transactionMillisecondsMax,
 } from '../storage/write-back-pace.js';
+export type {
+  /** @deprecated Use `UnacknowledgedCommit`. */
+  UnacknowledgedCommit as Debt,
+} from './two-phase-records.js';
+export {
+  /** @deprecated Use `twoPhaseArgs`. */
+  twoPhaseArgs as roundArgs,
+  /** @deprecated Use `twoPhaseSteps`. */
+  twoPhaseSteps as stepsOfRounds,
+} from './two-phase-records.js';
+export type {
+  /** @deprecated Use `SlotLock`. */
+  SlotLock as Loan,
+  /** @deprecated Use `TwoPhaseWork`. */
+  TwoPhaseWork as RoundWork,
+} from './two-phase-state.js';
+export {
+  /** @deprecated Use `readSnapshotCommits`. */
+  readSnapshotCommits as readSnapshotRounds,
+  /** @deprecated Use `SnapshotCommits`. */
+  type SnapshotCommits as SnapshotRounds,
+} from './two-phase-state.js';
 
 export const undividedApplyVersion = 3;
 export const correctedApplyVersion = 4;

@@ -29,7 +29,7 @@ const eventName = Buffer.from('event');
 export function deliver(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const [id, source, first] = args.slice(2, 5).map(String) as [string, string, string];
   const slot = slotOf(keyspace.db, args[1]!);
-  if (!keyspace.ownedSlots.has(slot) || keyspace.rounds.isHeld(slot)) return notServed;
+  if (!keyspace.ownedSlots.has(slot) || keyspace.twoPhase.isHeld(slot)) return notServed;
   const feed = keyspace.feeds.find(id);
   if (feed === undefined) return feedDropped;
   const { received } = feed.progress;

@@ -94,13 +94,13 @@ const slotsLocked = errorReply(
  * single-shard database.
  */
 function refusalOfFlush(
-  { slotMoves, rounds: twoPhase, part }: Keyspace,
+  { slotMoves, twoPhase, part }: Keyspace,
   slot: number | undefined,
 ): Reply | undefined {
   // Its transaction has locked all slots in question.
   if (part !== undefined) return undefined;
   if (slotMoves.outgoing.length > 0) return handedOver;
-  const isLocked = slot === undefined ? twoPhase.loans.length > 0 : twoPhase.isHeld(slot);
+  const isLocked = slot === undefined ? twoPhase.locks.length > 0 : twoPhase.isHeld(slot);
   return isLocked ? slotsLocked : undefined;
 }
 

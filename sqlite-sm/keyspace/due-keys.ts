@@ -28,7 +28,7 @@ export function hasDue(keyspace: Keyspace, stampMs: number): boolean {
  * Keys of locked slots stay: a two-phase commit has read them at an earlier time. With change
  * feeds, so do keys between two groups, because only the owner of a slot reports its changes.
  */
-function isDeferred({ rounds: twoPhase, slotMoves, feeds }: Keyspace, slot: number): boolean {
+function isDeferred({ twoPhase, slotMoves, feeds }: Keyspace, slot: number): boolean {
   if (!slotMoves.isHidden(slot)) return twoPhase.isHeld(slot);
   const incoming = slotMoves.incoming.filter(({ isDone, defersExpiry }) => defersExpiry && !isDone);
   return [...incoming, ...(feeds.all.length > 0 ? slotMoves.outgoing : [])].some(({ slots }) =>
@@ -56,7 +56,7 @@ function firstWithElementsDue(keyspace: Keyspace, keys: Keys, stampMs: number): 
     const slot = keys.slot(entry);
     if (!isDeferred(keyspace, slot)) found = entry;
     // A lock ends soon, but a move may take long.
-    return found === undefined && !keyspace.rounds.isHeld(slot) && ++movingCount < movingKeysMax;
+    return found === undefined && !keyspace.twoPhase.isHeld(slot) && ++movingCount < movingKeysMax;
   });
   return found;
 }

@@ -120,8 +120,8 @@ export class Keyspace extends KeyFinder {
   readonly skippedKeys = new SuspectKeys();
   /** @internal Those to sample after this entry. */
   readonly comparedKeys = new SuspectKeys();
-  /** The state of open two-phase commits: locks and unacknowledged commits. */
-  readonly rounds: TwoPhaseState;
+  /** @internal The state of open two-phase commits: locks and unacknowledged commits. */
+  readonly twoPhase: TwoPhaseState;
   readonly importMode = new ImportMode(this.undo);
   readonly indexes = new IndexCatalog(this.undo);
   /** @internal */
@@ -157,7 +157,7 @@ export class Keyspace extends KeyFinder {
     this.sessions = new ProxySessions(this.undo);
     this.scripts = new ScriptStore(this.undo);
     this.libraries = options.libraries ?? new LibraryStore(this.undo);
-    this.rounds = new TwoPhaseState(this.undo);
+    this.twoPhase = new TwoPhaseState(this.undo);
     this.random = options.random;
   }
 
@@ -189,8 +189,8 @@ export class Keyspace extends KeyFinder {
    */
   owns(db: number, name: Buffer): boolean {
     if (this.declared !== undefined) return this.declared.has(idOfKey({ db, name }));
-    const mayBeLocked = this.rounds.loans.length > 0 && this.part === undefined;
-    if (mayBeLocked && this.rounds.isHeld(slotOf(db, name))) throw new LockedSlotError();
+    const mayBeLocked = this.twoPhase.locks.length > 0 && this.part === undefined;
+    if (mayBeLocked && this.twoPhase.isHeld(slotOf(db, name))) throw new LockedSlotError();
     return this.ownedSlots.isAlone || this.ownedSlots.has(slotOf(db, name));
   }
 
@@ -231,7 +231,7 @@ export class Keyspace extends KeyFinder {
     this.importMode.load(stored.importMode ?? '');
     this.indexes.load(stored.indexes ?? '');
     this.feeds.load(stored.feeds ?? []);
-    this.rounds.load(stored.rounds);
+    this.twoPhase.load(stored.rounds);
     this.sessions.load(sessions);
     this.scripts.load(stored.scripts);
     this.libraries.load(stored.libraries, featuresAt(applyVersion).correctedLua);
@@ -515,7 +515,7 @@ export class Keyspace extends KeyFinder {
     const entry = keys.orders.findId(id);
     if (entry < 0 || keys.entries.version(entry) !== version || this.importMode.isOn) return false;
     const slot = keys.slot(entry);
-    if (this.slotMoves.isHidden(slot) || this.rounds.isHeld(slot)) return false;
+    if (this.slotMoves.isHidden(slot) || this.twoPhase.isHeld(slot)) return false;
     this.removeEntry(keys, entry);
     return true;
   }

@@ -88,7 +88,7 @@ export class ColdForecast {
   #twoPhaseParts(name: string, args: readonly Buffer[]): readonly Buffer[] {
     if (name === 'holt|hold') return readHold(args[1]!).parts;
     if (name !== 'holt|release') return [];
-    return this.#keyspace().rounds.find(readRelease(args[1]!).loan)?.parts ?? [];
+    return this.#keyspace().twoPhase.find(readRelease(args[1]!).lock)?.parts ?? [];
   }
 }
 

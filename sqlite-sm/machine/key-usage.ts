@@ -19,7 +19,7 @@ export class KeyUsage {
    */
   chooseVictims(search: VictimSearch): readonly Victim[] {
     if (this.#state.isIncomplete || this.#state.isMidEntry) return [];
-    const { databases, slotMoves, rounds: twoPhase } = this.#state.keyspace;
+    const { databases, slotMoves, twoPhase } = this.#state.keyspace;
     const isHidden = (slot: number): boolean => slotMoves.isHidden(slot) || twoPhase.isHeld(slot);
     return chooseVictims(databases.all, isHidden, this.#state.accesses, this.#random, search);
   }

@@ -546,7 +546,7 @@ export class LiveState {
         importMode: this.#keyspace.importMode.text,
         indexes: this.#keyspace.indexes.text,
         feeds: this.#keyspace.feeds.takeRows(),
-        rounds: this.#keyspace.rounds.bytes,
+        rounds: this.#keyspace.twoPhase.bytes,
         leftOut: this.#keyspace.leftOut.passed,
         ...this.#keyspace.sessions.takeChanged(),
         ...this.#keyspace.scripts.takeChanged(),

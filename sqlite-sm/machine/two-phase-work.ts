@@ -35,23 +35,27 @@ export class TwoPhaseWork {
     this.#options = options;
   }
 
-  /** The locks, oldest first. Each change replaces the list. */
-  get loans(): readonly SlotLock[] {
-    return this.#options.state.keyspace.rounds.loans;
+  /** @internal Oldest first. Each change replaces the list. */
+  get locks(): readonly SlotLock[] {
+    return this.#options.state.keyspace.twoPhase.locks;
   }
 
-  /** The commits that this group has coordinated and that are still unacknowledged. */
-  get debts(): readonly UnacknowledgedCommit[] {
-    return this.#options.state.keyspace.rounds.debts;
+  /** @internal The commits that this group has coordinated and that are still unacknowledged. */
+  get unacknowledged(): readonly UnacknowledgedCommit[] {
+    return this.#options.state.keyspace.twoPhase.unacknowledged;
   }
 
   /** Whether the slot is locked. */
   isHeld(slot: number): boolean {
-    return this.#options.state.keyspace.rounds.isHeld(slot);
+    return this.#options.state.keyspace.twoPhase.isHeld(slot);
   }
 
-  /** As `dryRunLock`, between two entries. Throws `FatalMachineError`. */
-  try(lock: SlotLock, fetchedFrom: number, coordinatorVersion = applyVersionMax): ReportedDryRun {
+  /** @internal As `dryRunLock`, between two entries. Throws `FatalMachineError`. */
+  dryRun(
+    lock: SlotLock,
+    fetchedFrom: number,
+    coordinatorVersion = applyVersionMax,
+  ): ReportedDryRun {
     const { state, commands, counts, onCommandFailure } = this.#options;
     const { keyspace } = state;
     state.assertOpen();

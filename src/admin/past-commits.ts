@@ -38,35 +38,35 @@ export function lastWholeEntries(groups: readonly GroupWithSteps[]): ReadonlyMap
   const lasts = new Map<number, number>();
   const byNumber = new Map(groups.map((each) => [each.group, each]));
   // Locks are numbered by the counter of their participant.
-  const lacksHold = ({ group, loan: lock }: UnacknowledgedCommit): boolean =>
+  const lacksHold = ({ group, lock }: UnacknowledgedCommit): boolean =>
     lock > (byNumber.get(group)?.twoPhase.counter ?? lock);
   /** By participant. Batches are decided in order, so its earlier locks are decided as well. */
   const lastDecided = new Map<number, number>();
-  const note = ({ group, loan: lock }: UnacknowledgedCommit): void =>
+  const note = ({ group, lock }: UnacknowledgedCommit): void =>
     void lastDecided.set(group, Math.max(lock, lastDecided.get(group) ?? 0));
   /** By group: its later steps have no stamp below this one. */
   const endStamps = new Map(groups.map(({ group, nextStamp }) => [group, nextStamp]));
   for (const each of groups) {
     for (const { index, stamp, step } of stepsIn(each)) {
       if (step.kind !== 'decide') continue;
-      if (step.debts.some(lacksHold)) {
+      if (step.unacknowledged.some(lacksHold)) {
         lasts.set(each.group, index - 1);
         endStamps.set(each.group, stamp);
         break;
       }
-      step.debts.forEach(note);
+      step.unacknowledged.forEach(note);
     }
     if (lasts.has(each.group)) continue;
-    if (each.twoPhase.debts.some(lacksHold)) lasts.set(each.group, 0);
-    each.twoPhase.debts.forEach(note);
+    if (each.twoPhase.unacknowledged.some(lacksHold)) lasts.set(each.group, 0);
+    each.twoPhase.unacknowledged.forEach(note);
   }
   for (const each of groups) {
     let coordinator = groups.find(({ at }) => at.slots.length > 0)?.group ?? 0;
     for (const { index, stamp, step } of stepsIn(each)) {
       if (index > (lasts.get(each.group) ?? index)) break;
-      if (step.kind === 'hold') coordinator = step.crossingGroup;
+      if (step.kind === 'hold') coordinator = step.coordinator;
       if (step.kind !== 'release' || !step.hasEffect || coordinator === each.group) continue;
-      if (step.loan <= (lastDecided.get(each.group) ?? 0)) continue;
+      if (step.lock <= (lastDecided.get(each.group) ?? 0)) continue;
       // The decision of an earlier release may be in the part of a log that is gone.
       if (stamp >= (endStamps.get(coordinator) ?? Number.POSITIVE_INFINITY)) {
         lasts.set(each.group, index - 1);
@@ -83,16 +83,21 @@ export function lastWholeEntries(groups: readonly GroupWithSteps[]): ReadonlyMap
 export function endsOfCommits(groups: readonly GroupWithSteps[]): ReadonlyMap<number, Commands> {
   const ends = new Map<number, Commands>();
   for (const { group, twoPhase } of groups) {
-    const commands = twoPhase.loans.flatMap(({ number, crossingGroup: coordinator }) => {
+    const commands = twoPhase.locks.flatMap(({ number, coordinator }) => {
       const coordinating = groups.find((each) => each.group === coordinator);
       const decided = coordinating && releaseOf(coordinating, group, number);
       // It finds nothing after the decided one, unless that one has failed.
-      const empty = packRelease({ loan: number, parts: [] });
+      const empty = packRelease({ lock: number, parts: [] });
       return (decided === undefined ? [empty] : [decided, empty]).map(twoPhaseArgs.release);
     });
-    if (twoPhase.debts.length > 0) {
+    if (twoPhase.unacknowledged.length > 0) {
       commands.push(
-        twoPhaseArgs.decide({ paid: twoPhase.debts, debts: [], commands: [], scripts: [] }),
+        twoPhaseArgs.decide({
+          acknowledged: twoPhase.unacknowledged,
+          unacknowledged: [],
+          commands: [],
+          scripts: [],
+        }),
       );
     }
     if (commands.length > 0) ends.set(group, commands);
@@ -105,13 +110,13 @@ function releaseOf(
   participant: number,
   number: number,
 ): Buffer | undefined {
-  const isIt = ({ group, loan: lock }: UnacknowledgedCommit): boolean =>
+  const isIt = ({ group, lock }: UnacknowledgedCommit): boolean =>
     group === participant && lock === number;
-  const unacknowledged = coordinating.twoPhase.debts.find(isIt);
+  const unacknowledged = coordinating.twoPhase.unacknowledged.find(isIt);
   if (unacknowledged !== undefined) return unacknowledged.release;
   // A commit is forgotten once a majority has applied it, and this replica may not be among them.
   for (const { step } of stepsIn(coordinating)) {
-    const acknowledged = step.kind === 'decide' ? step.debts.find(isIt) : undefined;
+    const acknowledged = step.kind === 'decide' ? step.unacknowledged.find(isIt) : undefined;
     if (acknowledged !== undefined) return Buffer.from(acknowledged.release);
   }
   return undefined;

@@ -69,7 +69,7 @@ export class ReadBatchRunner {
     const { reader, ownedSlots, twoPhase } = machine;
     const { database, clockMs, link } = this.#batch;
     const range = ownedSlots[0];
-    const servesAll = range?.[0] === 0 && range[1] === slotCount - 1 && twoPhase.loans.length === 0;
+    const servesAll = range?.[0] === 0 && range[1] === slotCount - 1 && twoPhase.locks.length === 0;
     reader.prefetch(database, keys);
     const mayBeCold = machine.cold.isFetchUseful;
     let startedAt = nowMicroseconds();

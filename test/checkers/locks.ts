@@ -13,15 +13,15 @@ import assert from 'node:assert/strict';
 /** What an entry does, in this order. An `outcome` is empty when nothing is to take effect. */
 export type TwoPhaseStep =
   | { readonly kind: 'command'; readonly slot: number }
-  | { readonly kind: 'hold'; readonly round: string }
-  | { readonly kind: 'release'; readonly loan: number; readonly outcome: string }
+  | { readonly kind: 'hold'; readonly batchId: string }
+  | { readonly kind: 'release'; readonly lock: number; readonly outcome: string }
   | {
-      readonly kind: 'owe';
+      readonly kind: 'decide';
       readonly group: number;
-      readonly loan: number;
+      readonly lock: number;
       readonly outcome: string;
     }
-  | { readonly kind: 'forget'; readonly group: number; readonly loan: number };
+  | { readonly kind: 'forget'; readonly group: number; readonly lock: number };
 
 /** In an `outcome`, before each part that the coordinator has corrected. */
 export const correctedMark = '~';
@@ -36,7 +36,7 @@ export interface LockCoverage {
 
 interface SlotLock {
   readonly number: number;
-  readonly round: string;
+  readonly batchId: string;
   readonly slots: readonly number[];
 }
 
@@ -46,7 +46,7 @@ interface Entry {
 }
 
 interface Participant {
-  readonly twoPhase: { readonly loans: readonly SlotLock[] };
+  readonly twoPhase: { readonly locks: readonly SlotLock[] };
   ownsSlot(slot: number): boolean;
 }
 
@@ -54,7 +54,7 @@ export class LockChecker {
   /** By group. */
   readonly #groups = new Map<
     number,
-    { readonly index: number; readonly loans: readonly SlotLock[] }
+    { readonly index: number; readonly locks: readonly SlotLock[] }
   >();
   /** Outcomes, by the names of locks. */
   readonly #decided = new Map<string, string>();
@@ -77,30 +77,30 @@ export class LockChecker {
     steps: Iterable<TwoPhaseStep>,
     machine: Participant,
   ): void {
-    const known = this.#groups.get(group) ?? { index: 0, loans: [] };
+    const known = this.#groups.get(group) ?? { index: 0, locks: [] };
     if (index <= known.index) return;
-    const { loans: locks } = machine.twoPhase;
-    this.#groups.set(group, { index, loans: locks });
-    const open = new Set(known.loans);
-    const fresh = locks.filter(({ number }) => !known.loans.some((old) => old.number === number));
+    const { locks } = machine.twoPhase;
+    this.#groups.set(group, { index, locks });
+    const open = new Set(known.locks);
+    const fresh = locks.filter(({ number }) => !known.locks.some((old) => old.number === number));
     for (const step of steps) {
       if (step.kind === 'command') {
         const isHeld = [...open].some(({ slots }) => slots.includes(step.slot));
         assert(!isHeld, `Group ${group} has taken a command for slot ${step.slot}, which is held`);
       } else if (step.kind === 'hold') {
-        for (const lock of fresh.filter(({ round }) => round === step.round)) {
+        for (const lock of fresh.filter(({ batchId }) => batchId === step.batchId)) {
           open.add(lock);
           this.#onStamp(nameOf(group, lock.number), stamp);
         }
       } else if (step.kind === 'release') {
-        const lock = [...open].find(({ number }) => number === step.loan);
+        const lock = [...open].find(({ number }) => number === step.lock);
         if (lock === undefined) continue;
         open.delete(lock);
         this.#onEnded(group, step);
-        this.#onStamp(nameOf(group, step.loan), stamp);
+        this.#onStamp(nameOf(group, step.lock), stamp);
       } else {
         this.#onUnacknowledged(step);
-        this.#onStamp(nameOf(step.group, step.loan), stamp);
+        this.#onStamp(nameOf(step.group, step.lock), stamp);
       }
     }
     const numbersOf = (all: Iterable<SlotLock>): number[] => [...all].map(({ number }) => number);
@@ -121,18 +121,15 @@ export class LockChecker {
     this.#stamps.set(name, stamp);
   }
 
-  #onEnded(
-    group: number,
-    { loan: lock, outcome }: Extract<TwoPhaseStep, { kind: 'release' }>,
-  ): void {
+  #onEnded(group: number, { lock, outcome }: Extract<TwoPhaseStep, { kind: 'release' }>): void {
     const name = nameOf(group, lock);
     assert(!this.#ended.has(name), `${name} has ended before`);
     assert(outcome === (this.#decided.get(name) ?? ''), `${name} does not end as it was decided`);
     this.#ended.set(name, outcome);
   }
 
-  #onUnacknowledged(step: Extract<TwoPhaseStep, { kind: 'owe' | 'forget' }>): void {
-    const name = nameOf(step.group, step.loan);
+  #onUnacknowledged(step: Extract<TwoPhaseStep, { kind: 'decide' | 'forget' }>): void {
+    const name = nameOf(step.group, step.lock);
     const ended = this.#ended.get(name);
     if (step.kind === 'forget')
       return assert(ended !== undefined, `${name} is forgotten too early`);

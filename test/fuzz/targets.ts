@@ -14,10 +14,10 @@ import { proxyLink } from './targets/proxy-link.js';
 import { replicationStream } from './targets/replication-stream.js';
 import { reply } from './targets/reply.js';
 import { requestParser } from './targets/request-parser.js';
-import { roundMessage } from './targets/round-message.js';
 import { searchHybrid, searchQuery, searchSchema } from './targets/search-parsers.js';
 import { snapshotManifest } from './targets/snapshot-manifest.js';
 import { transfer } from './targets/transfer.js';
+import { twoPhaseMessage } from './targets/two-phase-message.js';
 import { vectorFilter, vectorSetPayload } from './targets/vector-set.js';
 import { voteFile } from './targets/vote-file.js';
 
@@ -45,7 +45,7 @@ export const targets: readonly FuzzTarget[] = [
   replicationStream,
   proxyLink,
   frameReader,
-  roundMessage,
+  twoPhaseMessage,
   expression,
   aggregation,
 ];

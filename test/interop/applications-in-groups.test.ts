@@ -64,7 +64,7 @@ describe('In database 0 of three groups', function () {
       return false;
     });
     // Otherwise clients would wait for the transfer and the election as for one outage.
-    await eventually('all groups take part in a round', async () => {
+    await eventually('all groups take part in a two-phase commit', async () => {
       return (await admin.call('DEL', 'a', 'b', 'c', 'd', 'e', 'f')) === 0;
     });
   }
@@ -83,7 +83,7 @@ describe('In database 0 of three groups', function () {
       const application = new Application(runtime, file, ports, variables);
       await application.progresses(rounds);
       for (let turn = 0; turn < 3; turn += 1) {
-        // The first group leads the rounds.
+        // The first group is the coordinator.
         await giveLead(victim, (turn % 3) + 1);
         await moveSlots(turn);
         await killAndRestart(victim);

@@ -29,7 +29,7 @@ describe('The own writes of a client', () => {
     cluster = await ClusterUnderTest.start({ groupCount: 3 });
     await cluster.spreadLeaders();
     other = await connect(cluster.server(1).basePort);
-    await eventually('the groups have rounds', async () => {
+    await eventually('the groups have two-phase commits', async () => {
       return (await other.call('RPOPLPUSH', 'a', 'b')) === null;
     });
   });

@@ -26,7 +26,7 @@ describe('Clients that wait for keys of three groups', () => {
   before(async () => {
     cluster = await ClusterUnderTest.start({ hasElections: true, groupCount: 3 });
     client = await connect();
-    await eventually('the groups have rounds', async () => {
+    await eventually('the groups have two-phase commits', async () => {
       return (await client.call('RPOPLPUSH', first, third)) === null;
     });
   });

@@ -1,10 +1,10 @@
-// Money moves between groups while data leaves the cluster, and while the crossing group is lost.
+// Money moves between groups while data leaves the cluster, and while the coordinator is lost.
 
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
-import { readSnapshotCommits } from '../../sqlite-sm/index.js';
+import { readSnapshotCommits } from '../../sqlite-sm/internal.js';
 import type { LockList } from '../../src/transactions/lock-administration.js';
 import { ClusterUnderTest, runHolt, type ServerUnderTest } from './cluster-under-test.js';
 import { eventually, within } from './eventually.js';
@@ -133,7 +133,7 @@ describe('Transactions over several groups', () => {
       assert.equal(stderr, '');
       await transfers!.more();
       for (const group of cluster!.groups) {
-        const { areKnown, loans: locks } = readSnapshotCommits(join(path, `group-${group}`));
+        const { areKnown, locks } = readSnapshotCommits(join(path, `group-${group}`));
         assert.deepEqual([areKnown, locks], [true, []]);
       }
       assertWhole(await restored(accounts, '--from', path), least);
@@ -184,7 +184,7 @@ describe('Transactions over several groups', () => {
     });
   });
 
-  describe('whose crossing group is lost for good', () => {
+  describe('whose coordinator is lost for good', () => {
     const keys = ['b', 'a'];
     let participant: ServerUnderTest;
     const admin = (...words: string[]) => [
@@ -195,7 +195,7 @@ describe('Transactions over several groups', () => {
     ];
     const listAt = async (server: ServerUnderTest, group: number): Promise<LockList> =>
       JSON.parse(String(await server.replica(group).call('HOLT', 'LOANS', 'LIST')));
-    const loansAt = async (server: ServerUnderTest, group: number) =>
+    const locksAt = async (server: ServerUnderTest, group: number) =>
       (await listAt(server, group)).loans;
 
     beforeEach(async () => {
@@ -207,8 +207,8 @@ describe('Transactions over several groups', () => {
     });
     afterEach(dispose);
 
-    /** Some rounds, so that all links are open. `left` leads group 1, and `lost` follows. */
-    async function afterSomeRounds() {
+    /** Some two-phase commits, so that all links are open. `left` leads group 1, and `lost` follows. */
+    async function afterSomeCommits() {
       // Not `leaderOf`: at server 2 the port of group 1 may now belong to group 2.
       const isFirst = (await listAt(cluster!.server(1), 1)).isLeading;
       const [left, lost] = [cluster!.server(isFirst ? 1 : 3), cluster!.server(isFirst ? 3 : 1)];
@@ -219,9 +219,9 @@ describe('Transactions over several groups', () => {
     }
 
     it('take no effect when no replica that answers has a decision, with a warning', async () => {
-      // Group 1 cannot commit the loan of its own slot, so it does not come to decide.
-      const { lost, balances } = await eventually('a loan is stranded', async () => {
-        const found = await afterSomeRounds();
+      // Group 1 cannot commit the lock of its own slot, so it does not come to decide.
+      const { lost, balances } = await eventually('a lock is stranded', async () => {
+        const found = await afterSomeCommits();
         found.lost.pause();
         try {
           transfers = new Transfers(found.left.basePort, keys, 1);
@@ -229,7 +229,7 @@ describe('Transactions over several groups', () => {
           await within(
             5000,
             'group 2 holds',
-            async () => (await loansAt(participant, 2)).length > 0,
+            async () => (await locksAt(participant, 2)).length > 0,
           );
           return found;
         } catch (error) {
@@ -249,24 +249,20 @@ describe('Transactions over several groups', () => {
       const refused = await runHolt(admin('free-slots', '1'));
       assert.match(refused.stderr, /Group 1 has a leader/);
       // The leader of group 1 stores a decision that its only follower never confirms.
-      const {
-        lost,
-        left,
-        loan: lock,
-      } = await eventually('a decided loan is stranded', async () => {
-        const { left, lost } = await afterSomeRounds();
+      const { lost, left, lock } = await eventually('a decided lock is stranded', async () => {
+        const { left, lost } = await afterSomeCommits();
         participant.pause();
         try {
           transfers = new Transfers(left.basePort, keys, 1);
           void transfers.stop();
-          await within(5000, 'group 1 holds', async () => (await loansAt(left, 1)).length > 0);
+          await within(5000, 'group 1 holds', async () => (await locksAt(left, 1)).length > 0);
           lost.pause();
           participant.resume();
           return await within(5000, 'it has decided', async () => {
-            const lock = (await loansAt(participant, 2))[0]?.number ?? 0;
+            const lock = (await locksAt(participant, 2))[0]?.number ?? 0;
             const decision = await left.replica(1).call('HOLT', 'LOANS', 'DECISION', 2, lock);
             assert.doesNotMatch(String(decision), /^-/);
-            return String(decision) !== '' && { lost, left, loan: lock };
+            return String(decision) !== '' && { lost, left, lock };
           });
         } catch (error) {
           for (const each of [participant, lost]) each.resume();

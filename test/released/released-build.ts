@@ -11,7 +11,7 @@ const commits = {
   '0.1.0': '7a5c9a1185761fe4b4b3830faf8bf16b367584f3',
   /** The first one with hashes, lists, sets and sorted sets: apply version 2. */
   collections: '3196e24c2771bd2d924921da844a19eb19c1b1de',
-  /** The first one with streams and undivided databases: apply version 3. */
+  /** The first one with streams and single-shard databases: apply version 3. */
   streams: '1db103ec6f5431795e87b4674837252915cd1d9f',
   /** Apply version 3. */
   cc2fc00: 'cc2fc00a06f59efa17516740b43f8d5fcb24d6ff',

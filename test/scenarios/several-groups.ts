@@ -1,7 +1,8 @@
 // Several groups of three servers in one process, to which nothing happens but what a scenario says.
 //
 // As in `scenario.ts`, the checkers of the simulator look on, and everything is made whole in the
-// end. Then no slot is held, nothing is owed, and an order of all operations explains every reply.
+// end. Then no slot is locked, every commit is acknowledged, and an order of all operations
+// explains every reply.
 
 import assert from 'node:assert/strict';
 import fs from 'node:fs';

@@ -74,7 +74,10 @@ describe('A transaction over two groups [slow]', function () {
       const client = clientOf(groups);
       const [coordinator, followers] = [groups.leaderOf(1), groups.followersOf(2)];
       const asked = setBoth(client, 'new');
-      groups.until('the decision', () => coordinator.process.machine.twoPhase.debts.length > 0);
+      groups.until(
+        'the decision',
+        () => coordinator.process.machine.twoPhase.unacknowledged.length > 0,
+      );
       for (const server of followers) server.losePower();
       assert.deepEqual(groups.replyTo(asked), ['OK', 'OK']);
       assert.equal(groups.replyTo(client.ask('GET', a)), 'new');
@@ -93,11 +96,14 @@ describe('A transaction over two groups [slow]', function () {
         const lost = [coordinator, groups.followersOf(1)[0]!];
         setBoth(clientOf(groups, 2), 'new');
         const { twoPhase } = (isDecided ? coordinator : participant).process.machine;
-        groups.until('its step', () => (isDecided ? twoPhase.debts : twoPhase.loans).length > 0);
+        groups.until(
+          'its step',
+          () => (isDecided ? twoPhase.unacknowledged : twoPhase.locks).length > 0,
+        );
         for (const server of lost) groups.network.isolate(server.id);
         groups.world.run(60_000);
         const client = groups.client(participant, 'replica');
-        assert.equal(participant.process.machine.twoPhase.loans.length, 1);
+        assert.equal(participant.process.machine.twoPhase.locks.length, 1);
         assert.match(String(groups.replyTo(client.ask('GET', b))), /^-(CLUSTERDOWN|TRYAGAIN) /);
         assert.equal(groups.replyTo(client.ask('SET', '{d}other', 'free')), 'OK');
         groups.settle();

@@ -3,7 +3,8 @@
 
 import assert from 'node:assert/strict';
 import type { Reply } from '../../resp/index.js';
-import { evictArgs, packRelease, slotCount, slotMoveArgs } from '../../sqlite-sm/index.js';
+import { evictArgs, slotCount, slotMoveArgs } from '../../sqlite-sm/index.js';
+import { packRelease } from '../../sqlite-sm/internal.js';
 import { never, packMessage } from '../../src/group/two-phase-commit/messages.js';
 import type { SimServer } from '../simulation/sim-server.js';
 import { playingWith, type SeveralGroups } from './several-groups.js';
@@ -97,7 +98,7 @@ describe('A two-phase commit [slow]', () => {
   scenario('does not log a malformed commit', (groups) => {
     const garbage = Buffer.from('garbage');
     const corrected = new Map([[0, garbage]]);
-    for (const release of [garbage, packRelease({ loan: 1, parts: [0], corrected })]) {
+    for (const release of [garbage, packRelease({ lock: 1, parts: [0], corrected })]) {
       const call = {
         body: packMessage({ kind: 'release', stampMs: 0, release }),
         link: { isClosed: false, destroy: assert.fail },
@@ -187,7 +188,10 @@ describe('A two-phase commit [slow]', () => {
   scenario('takes effect once when the leader is lost that has its reply', (groups) => {
     const coordinator = groups.leaderOf(1);
     const asked = groups.client().transact(...increments);
-    groups.until('the decision', () => coordinator.process.machine.twoPhase.debts.length > 0);
+    groups.until(
+      'the decision',
+      () => coordinator.process.machine.twoPhase.unacknowledged.length > 0,
+    );
     coordinator.losePower();
     assert.deepEqual(groups.replyTo(asked), [1, 1]);
   });
@@ -365,7 +369,7 @@ describe('A two-phase commit [slow]', () => {
       process.twoPhase.addTo({ slots: [], slotTasks: [], dataBytes: 0, keys: 0 }).openMoves;
     const releases = groups.holdBack('release', 2);
     groups.replyTo(groups.client().transact(...increments));
-    groups.until('its own release', () => process.machine.twoPhase.loans.length === 0);
+    groups.until('its own release', () => process.machine.twoPhase.locks.length === 0);
     process.propose(slotMoveArgs.handOver(2, 1, process.machine.ownedSlots));
     groups.until('the hand-over', () => process.machine.ownedSlots.length === 0);
     assert.deepEqual(openMoves(), [2]);
@@ -379,7 +383,7 @@ describe('A two-phase commit [slow]', () => {
     const answers: Reply[] = [];
     const ask = (): void =>
       coordinator.process.twoPhase.onMessage({
-        body: packMessage({ kind: 'ask', round: 'of another leader', group: 2, loan: 1 }),
+        body: packMessage({ kind: 'ask', batchId: 'of another leader', group: 2, lock: 1 }),
         link: { isClosed: false, destroy: assert.fail },
         numbers: assert.fail,
         answer: (reply) => answers.push(reply),
@@ -397,5 +401,5 @@ describe('A two-phase commit [slow]', () => {
 });
 
 function locksOf({ process }: SimServer): number {
-  return process.machine.twoPhase.loans.length;
+  return process.machine.twoPhase.locks.length;
 }

@@ -33,13 +33,13 @@ export function* commandsIn({
 
 export function* twoPhaseStepsOf({ db, args }: EntryCommand): Generator<TwoPhaseStep> {
   const name = String(args[0]);
-  if (name === 'holt|hold') yield { kind: 'hold', round: readHold(args[1]!).round };
+  if (name === 'holt|hold') yield { kind: 'hold', batchId: readHold(args[1]!).batchId };
   else if (name === 'holt|release') yield { kind: 'release', ...releaseIn(args[1]!) };
   else if (name === 'holt|decide') {
-    const { paid, debts: unacknowledged } = readDecision(args[1]!);
-    for (const commit of paid) yield { kind: 'forget', ...commit };
+    const { acknowledged, unacknowledged } = readDecision(args[1]!);
+    for (const commit of acknowledged) yield { kind: 'forget', ...commit };
     for (const { group, release } of unacknowledged)
-      yield { kind: 'owe', group, ...releaseIn(release) };
+      yield { kind: 'decide', group, ...releaseIn(release) };
   } else {
     const command = findCommand(args[0]!);
     const keys = command === undefined ? [] : commandKeys(command, args);
@@ -47,9 +47,9 @@ export function* twoPhaseStepsOf({ db, args }: EntryCommand): Generator<TwoPhase
   }
 }
 
-function releaseIn(bytes: Buffer): { readonly loan: number; readonly outcome: string } {
-  const { loan: lock, parts, corrected, contents } = readRelease(bytes);
+function releaseIn(bytes: Buffer): { readonly lock: number; readonly outcome: string } {
+  const { lock, parts, corrected, contents } = readRelease(bytes);
   const ofParts = [...corrected.values()].map((each) => `${correctedMark}${crc32(each)}`);
   const ofContents = contents.map((each) => `#${crc32(each)}`);
-  return { loan: lock, outcome: [...parts, ...ofParts, ...ofContents].join() };
+  return { lock, outcome: [...parts, ...ofParts, ...ofContents].join() };
 }

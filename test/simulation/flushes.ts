@@ -9,12 +9,11 @@
 import type { CommittedEntry } from '../../raft/index.js';
 import {
   needsNewerStamp,
-  readRelease,
-  type SlotLock,
   type SqliteStateMachine,
   singleShardSlot,
   slotOf,
 } from '../../sqlite-sm/index.js';
+import { readRelease, type SlotLock } from '../../sqlite-sm/internal.js';
 import { decodePart } from '../../sqlite-sm/sharding/two-phase-commit/dry-run.js';
 import { databaseOf, isFlushed, nameOf } from '../checkers/databases.js';
 import { commandsIn, type EntryCommand, twoPhaseStepsOf } from './entry-commands.js';
@@ -28,7 +27,7 @@ interface Before {
   readonly committed: readonly EntryCommand[];
   readonly keys: readonly string[];
   readonly wasHandingOver: boolean;
-  readonly loans: readonly SlotLock[];
+  readonly locks: readonly SlotLock[];
 }
 
 type Machine = Pick<SqliteStateMachine, 'ownsSlot' | 'outgoingMoves' | 'read' | 'twoPhase'>;
@@ -78,7 +77,7 @@ export class Flushes {
     const commands = [...commandsIn(entry)];
     const flushes = commands.filter(({ args }) => this.#asked.has(String(args[0])));
     const wasHandingOver = machine.outgoingMoves.length > 0;
-    const { loans: locks } = machine.twoPhase;
+    const { locks } = machine.twoPhase;
     const committed = commands
       .flatMap((command) => committedBy(command, locks))
       .filter(({ args }) => this.#asked.has(String(args[0])));
@@ -94,7 +93,7 @@ export class Flushes {
           committed,
           keys,
           wasHandingOver,
-          loans: locks,
+          locks,
         });
     };
   }
@@ -103,7 +102,7 @@ export class Flushes {
     group: number,
     index: number,
     machine: Machine,
-    { commands, flushes, committed, keys, wasHandingOver, loans: locks }: Before,
+    { commands, flushes, committed, keys, wasHandingOver, locks }: Before,
   ): void {
     this.#appliedIndexes.set(group, index);
     if (commands.some(({ args }) => String(args[0]) === 'holt|take-keys')) this.onArrival(group);
@@ -117,7 +116,7 @@ export class Flushes {
       const { db, args } = flush;
       const name = String(args[0]);
       const slot = /^flushdb$/i.test(name) ? singleShardSlot(db) : undefined;
-      const open = locksBehind(locks, earlier, machine.twoPhase.loans);
+      const open = locksBehind(locks, earlier, machine.twoPhase.locks);
       // It is refused while a slot with its keys is locked.
       if (open.some(({ slots }) => slot === undefined || slots.includes(slot))) continue;
       this.#delete(flush, keys, isCertain);
@@ -139,8 +138,8 @@ export class Flushes {
 /** The commands that take effect if this one releases one of the locks. */
 function committedBy({ args }: EntryCommand, locks: readonly SlotLock[]): EntryCommand[] {
   if (String(args[0]) !== 'holt|release') return [];
-  const { loan, parts } = readRelease(args[1]!);
-  const lock = locks.find(({ number }) => number === loan);
+  const { lock: released, parts } = readRelease(args[1]!);
+  const lock = locks.find(({ number }) => number === released);
   return lock === undefined ? [] : parts.flatMap((at) => decodePart(lock.parts[at]!).commands);
 }
 
@@ -152,8 +151,8 @@ function locksBehind(
 ): SlotLock[] {
   const steps = commands.flatMap((command) => [...twoPhaseStepsOf(command)]);
   return [
-    ...before.filter(({ number }) => !steps.some((s) => s.kind === 'release' && s.loan === number)),
-    ...after.filter(({ round }) => steps.some((s) => s.kind === 'hold' && s.round === round)),
+    ...before.filter(({ number }) => !steps.some((s) => s.kind === 'release' && s.lock === number)),
+    ...after.filter(({ batchId }) => steps.some((s) => s.kind === 'hold' && s.batchId === batchId)),
   ];
 }
 

@@ -52,7 +52,7 @@ const given = await yargs(hideBin(process.argv))
     type: 'boolean',
     describe: 'Slots move between the groups; else in half of the runs',
   })
-  .option('rounds', {
+  .option('two-phase', {
     type: 'boolean',
     describe: 'Commands have keys of several groups; else in half of the runs',
   })
@@ -106,7 +106,7 @@ const changes: PlanChanges = {
   ...(given.clients !== undefined && { clientsMax: given.clients }),
   ...(given.onlyStrings !== undefined && { onlyStrings: given.onlyStrings }),
   ...(given.slotMoves !== undefined && { slotMoves: given.slotMoves }),
-  ...(given.rounds !== undefined && { rounds: given.rounds }),
+  ...(given.twoPhase !== undefined && { twoPhase: given.twoPhase }),
   ...(given.fatalCommands === true && { fatalCommands: true }),
   ...(given.allTypes === true && { allTypes: true }),
   ...(given.cold === true && { cold: true }),

@@ -131,7 +131,7 @@ export interface PlanChanges {
   /** Slots move between groups, or do not. Left out: in half of the runs with several groups. */
   readonly slotMoves?: boolean;
   /** Commands have keys of several groups, or do not. Left out: in half of the runs. */
-  readonly rounds?: boolean;
+  readonly twoPhase?: boolean;
   /** Left out: none. */
   readonly fatalCommands?: true;
   readonly threads?: true;
@@ -316,14 +316,14 @@ export function withSlotMoves(plan: Plan, seed: number, { slotMoves }: PlanChang
 export function withTwoPhaseCommits(
   plan: Plan,
   seed: number,
-  { rounds, clientsMax }: PlanChanges,
+  { twoPhase, clientsMax }: PlanChanges,
 ): Plan {
-  if (plan.groups === 1 || !(rounds ?? (seed >> 4) % 2 === 0)) return plan;
+  if (plan.groups === 1 || !(twoPhase ?? (seed >> 4) % 2 === 0)) return plan;
   const crossGroupClients = Math.min(1 + (seed % 3), clientsMax ?? Number.POSITIVE_INFINITY);
   // A second with two-phase commits costs about twice as much. Who asks for them gets the whole
   // run.
   const shorterMs = Math.max(plan.safetyMs / 2, Math.min(plan.safetyMs, 5_000));
-  const safetyMs = rounds ? plan.safetyMs : shorterMs;
+  const safetyMs = twoPhase ? plan.safetyMs : shorterMs;
   return { ...plan, safetyMs, crossGroupClients, mix: { ...plan.mix, crossGroup: 0.7 } };
 }
 
@@ -377,7 +377,7 @@ export function withVariedClients(plan: Plan, seed: number, changes: PlanChanges
 /** As words of a command line. */
 export function changeWords(changes: PlanChanges): string[] {
   const { groups, theme, without = [], safetyMs, clientsMax, onlyStrings, slotMoves } = changes;
-  const { fatalCommands, rounds } = changes;
+  const { fatalCommands, twoPhase } = changes;
   const words: string[] = [];
   if (groups !== undefined) words.push(`--groups ${groups}`);
   if (theme !== undefined) words.push(`--theme ${theme}`);
@@ -395,7 +395,7 @@ export function changeWords(changes: PlanChanges): string[] {
   if (changes.searches) words.push('--searches');
   if (changes.archive) words.push('--archive');
   if (slotMoves !== undefined) words.push(slotMoves ? '--slot-moves' : '--no-slot-moves');
-  if (rounds !== undefined) words.push(rounds ? '--rounds' : '--no-rounds');
+  if (twoPhase !== undefined) words.push(twoPhase ? '--two-phase' : '--no-two-phase');
   return words;
 }
 

@@ -65,7 +65,7 @@ export async function shrink(failed: Failed, directory: string): Promise<Failed>
     if (smallest.plan.rates[name] > 0) await attempt({ without: [...without, name] });
   }
   if (smallest.plan.slotPlansPerSecond > 0) await attempt({ slotMoves: false });
-  if (smallest.plan.crossGroupClients > 0) await attempt({ rounds: false });
+  if (smallest.plan.crossGroupClients > 0) await attempt({ twoPhase: false });
   if (smallest.plan.mix.collections > 0) await attempt({ onlyStrings: true });
   if (smallest.plan.writers + smallest.plan.readers > 1) await attempt({ clientsMax: 1 });
   await halve();

@@ -722,7 +722,7 @@ export class SimProcess {
 
   /** Its group holds slots, or has an unacknowledged commit. */
   get hasOpenBatches(): boolean {
-    const { loans: locks, debts: unacknowledged } = this.machine.twoPhase;
+    const { locks, unacknowledged } = this.machine.twoPhase;
     return locks.length + unacknowledged.length > 0;
   }
 

@@ -165,7 +165,7 @@ export async function simulateArchive(
   changes: PlanChanges = {},
 ): Promise<Outcome> {
   const world = new SimWorld(seed, realMsMax);
-  const plan = withArchive(planOf(world, { rounds: true, ...changes }), seed);
+  const plan = withArchive(planOf(world, { twoPhase: true, ...changes }), seed);
   const transcript = new Transcript(world);
   const scratch = fs.mkdtempSync(join(directory, 'run-'));
   try {

@@ -3,7 +3,8 @@ import fs from 'node:fs';
 import { createRequire } from 'node:module';
 import { lazyPackage } from '../../sqlite-sm/base/lazy-package.js';
 import type { DataCommand } from '../../sqlite-sm/index.js';
-import { FatalMachineError, takeSlotsArgs, twoPhaseArgs } from '../../sqlite-sm/index.js';
+import { FatalMachineError, takeSlotsArgs } from '../../sqlite-sm/index.js';
+import { twoPhaseArgs } from '../../sqlite-sm/internal.js';
 import type { Keyspace } from '../../sqlite-sm/keyspace/keyspace.js';
 import { Sqlite } from '../../sqlite-sm/storage/driver.js';
 import {
@@ -290,11 +291,11 @@ describe('A command that throws', () => {
     harness.raiseVersion();
     harness.run(...takeSlotsArgs([[0, 16_383]]));
     const parts = [encodeTransactionRecord([encodeBatch([['BREAKDOWN', 'b']])])];
-    harness.run(...twoPhaseArgs.hold({ round: 'r', crossingGroup: 1, slots: [3300], parts }));
+    harness.run(...twoPhaseArgs.hold({ batchId: 'r', coordinator: 1, slots: [3300], parts }));
     const { twoPhase } = harness.machine;
-    assert.equal(twoPhase.try(twoPhase.loans[0]!, 1).outcomes[0]!.kind, 'refused');
+    assert.equal(twoPhase.dryRun(twoPhase.locks[0]!, 1).outcomes[0]!.kind, 'refused');
     thrown = errorOf(() => fs.readFileSync(`${harness.directory}/missing`));
-    assert.throws(() => twoPhase.try(twoPhase.loans[0]!, 1), FatalMachineError);
+    assert.throws(() => twoPhase.dryRun(twoPhase.locks[0]!, 1), FatalMachineError);
   });
 
   const catching = [

@@ -9,12 +9,11 @@ import {
   expireDueCommand,
   FatalMachineError,
   keySlot,
-  packRelease,
   type SettledChanges,
   type SlotRange,
   slotMoveArgs,
-  twoPhaseArgs,
 } from '../../sqlite-sm/index.js';
+import { packRelease, twoPhaseArgs } from '../../sqlite-sm/internal.js';
 import type { Keyspace } from '../../sqlite-sm/keyspace/keyspace.js';
 import {
   type Argument,
@@ -139,14 +138,14 @@ describe('The reports of changed keys', () => {
   function twoPhaseCommit(harness: MachineHarness, mirror: Mirror, random: SeededRandom): void {
     const parts = [encodeTransactionRecord([encodeBatch([['APPEND', '{a}part', 'x']])])];
     const slots = [keySlot(Buffer.from('a'))];
-    const lock = harness.run(...twoPhaseArgs.hold({ round: 'r', crossingGroup: 1, slots, parts }));
+    const lock = harness.run(...twoPhaseArgs.hold({ batchId: 'r', coordinator: 1, slots, parts }));
     if (lock === 0) return;
     const { reportCount } = mirror;
-    const { rounds } = harness.machine;
-    assert.equal(rounds.try(rounds.loans[0]!, 1).outcomes[0]!.kind, 'ran');
+    const { twoPhase } = harness.machine;
+    assert.equal(twoPhase.dryRun(twoPhase.locks[0]!, 1).outcomes[0]!.kind, 'ran');
     const isCommitted = random.below(2) === 0;
     harness.run(
-      ...twoPhaseArgs.release(packRelease({ loan: Number(lock), parts: isCommitted ? [0] : [] })),
+      ...twoPhaseArgs.release(packRelease({ lock: Number(lock), parts: isCommitted ? [0] : [] })),
     );
     assert.equal(mirror.reportCount, reportCount + Number(isCommitted));
   }

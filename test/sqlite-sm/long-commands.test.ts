@@ -54,7 +54,7 @@ describe('mayTakeLong', () => {
     }
   });
 
-  it('is false for the entries of rounds, unless they bring much', () => {
+  it('is false for the entries of two-phase commits, unless they bring much', () => {
     for (const step of ['hold', 'decide', 'release']) {
       assert.equal(mayTakeLong(command(`holt|${step} x`)), false, step);
     }

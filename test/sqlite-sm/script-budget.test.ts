@@ -4,13 +4,9 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { recordLimits } from '../../sqlite-sm/base/budget.js';
-import {
-  encodePermissions,
-  findCommand,
-  raiseVersionArgs,
-  roundsApplyVersion,
-} from '../../sqlite-sm/index.js';
+import { encodePermissions, findCommand, raiseVersionArgs } from '../../sqlite-sm/index.js';
 import { scriptLimits } from '../../sqlite-sm/scripts/script-runner.js';
+import { twoPhaseApplyVersion } from './apply-versions.js';
 import {
   encodeBatch,
   encodeTransactionRecord,
@@ -66,7 +62,7 @@ describe('Scripts in the budget of a record', () => {
   const loop = (steps: number) => `for i = 1, ${steps} do end return 1`;
 
   it('keeps a budget for each script below the apply version', () => {
-    apply(encodeBatch([raiseVersionArgs(roundsApplyVersion)]));
+    apply(encodeBatch([raiseVersionArgs(twoPhaseApplyVersion)]));
     assert.deepEqual(transact(repeat(30, ['EVAL', loop(40_000), '0'])), Array(30).fill(1));
     const stopped = apply(encodeBatch(repeat(12, endless)));
     for (const reply of stopped) assert.match(`${reply}`, /needs more than 50000 steps/);

@@ -65,7 +65,7 @@ export function readSnapshotFeeds(directory: string): Omit<Feed, 'outbox'>[] {
 }
 
 /** The commands over several groups in the state of a group. */
-export interface SnapshotCommits extends Pick<TwoPhaseState, 'loans' | 'debts'> {
+export interface SnapshotCommits extends Pick<TwoPhaseState, 'locks' | 'unacknowledged'> {
   /** False: the group has never taken part in one. */
   readonly areKnown: boolean;
   /** No lock so far has a higher number. */

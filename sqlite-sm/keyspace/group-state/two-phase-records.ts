@@ -10,10 +10,10 @@ import type { EventClass, KeyEvent } from '../command-api/event-rules.js';
 
 /** The prepare record, with which a participant locks slots. */
 export interface Hold {
-  /** The id of the batch, unique among all groups. */
-  readonly round: string;
-  /** The coordinator of the batch. */
-  readonly crossingGroup: number;
+  /** Unique among all groups. */
+  readonly batchId: string;
+  /** The group that decides the batch. */
+  readonly coordinator: number;
   readonly slots: readonly number[];
   /** Records of `encodeTransaction`: what each transaction of the batch does in this group. */
   readonly parts: readonly Buffer[];
@@ -22,7 +22,7 @@ export interface Hold {
 /** The commit or abort record of a participant, which unlocks the slots. */
 export interface Release {
   /** The number of the lock. */
-  readonly loan: number;
+  readonly lock: number;
   /** The places of the parts that take effect, ascending. */
   readonly parts: readonly number[];
   /**
@@ -45,7 +45,7 @@ export interface ChangedContents {
 export interface UnacknowledgedCommit {
   readonly group: number;
   /** The number of the participant's lock. */
-  readonly loan: number;
+  readonly lock: number;
   /** Of `packRelease`. */
   readonly release: Buffer;
 }
@@ -64,30 +64,25 @@ export interface EvaluatedScript {
 /** The coordinator's decision record. */
 export interface Decision {
   /** The commits of earlier batches that participants have acknowledged since. */
-  readonly paid: readonly Pick<UnacknowledgedCommit, 'group' | 'loan'>[];
+  readonly acknowledged: readonly Pick<UnacknowledgedCommit, 'group' | 'lock'>[];
   /** The commits of this batch, which are still unacknowledged. */
-  readonly debts: readonly UnacknowledgedCommit[];
+  readonly unacknowledged: readonly UnacknowledgedCommit[];
   /** The commands that take effect, by rising number within each session. */
   readonly commands: readonly DecidedCommand[];
   /** Scripts that came with EVAL, and that EVALSHA can run from now on. */
   readonly scripts: readonly EvaluatedScript[];
 }
 
-export function packHold({
-  round: batchId,
-  crossingGroup: coordinator,
-  slots,
-  parts,
-}: Hold): Buffer {
+export function packHold({ batchId, coordinator, slots, parts }: Hold): Buffer {
   return packedReply([batchId, coordinator, slots, parts]);
 }
 
 export function readHold(bytes: Buffer): Hold {
   const [batchId, coordinator, slots, parts] = read<[Buffer, number, number[], Buffer[]]>(bytes);
-  return { round: batchId.toString(), crossingGroup: coordinator, slots, parts };
+  return { batchId: batchId.toString(), coordinator, slots, parts };
 }
 
-export function packRelease({ loan: lock, parts, corrected, contents }: Release): Buffer {
+export function packRelease({ lock, parts, corrected, contents }: Release): Buffer {
   const packed = parts.map((place) => {
     const record = corrected?.get(place);
     return record === undefined ? place : [place, record];
@@ -104,7 +99,7 @@ export function readRelease(bytes: Buffer): ReadRelease {
   const [lock, packed, ...contents] = read<PackedRelease>(bytes);
   const parts = packed.map((part) => (typeof part === 'number' ? part : part[0]));
   const corrected = new Map(packed.filter((part) => typeof part !== 'number'));
-  return { loan: lock, parts, corrected, contents };
+  return { lock, parts, corrected, contents };
 }
 
 function packEvents(events: readonly KeyEvent[]): Buffer {
@@ -124,14 +119,14 @@ export function readEvents(bytes: Buffer): KeyEvent[] {
 }
 
 export function packDecision({
-  paid: acknowledged,
-  debts: unacknowledged,
+  acknowledged,
+  unacknowledged,
   commands,
   scripts,
 }: Decision): Buffer {
   return packedReply([
-    acknowledged.map(({ group, loan: lock }) => [group, lock]),
-    unacknowledged.map(({ group, loan: lock, release }) => [group, lock, release]),
+    acknowledged.map(({ group, lock }) => [group, lock]),
+    unacknowledged.map(({ group, lock, release }) => [group, lock, release]),
     commands.map(({ session, number, confirmed, reply }) =>
       reply === undefined ? [session, number, confirmed] : [session, number, confirmed, reply],
     ),
@@ -149,8 +144,8 @@ type PackedDecision = [
 export function readDecision(bytes: Buffer): Decision {
   const [acknowledged, unacknowledged, commands, scripts] = read<PackedDecision>(bytes);
   return {
-    paid: acknowledged.map(([group, lock]) => ({ group, loan: lock })),
-    debts: unacknowledged.map(([group, lock, release]) => ({ group, loan: lock, release })),
+    acknowledged: acknowledged.map(([group, lock]) => ({ group, lock })),
+    unacknowledged: unacknowledged.map(([group, lock, release]) => ({ group, lock, release })),
     commands: commands.map(([session, number, confirmed, reply]) => {
       return { session, number, confirmed, reply };
     }),

@@ -35,10 +35,9 @@ export const lockedSlot = errorReply(
 const noBytes = Buffer.alloc(0);
 
 export class TwoPhaseState {
-  /** The locks, oldest first. Neither this list nor `debts` is changed in place. */
-  loans: readonly SlotLock[] = [];
-  /** The unacknowledged commits. */
-  debts: readonly UnacknowledgedCommit[] = [];
+  /** Oldest first. Neither this list nor `unacknowledged` is changed in place. */
+  locks: readonly SlotLock[] = [];
+  unacknowledged: readonly UnacknowledgedCommit[] = [];
   readonly #undo: Undo;
   #lockedSlots: ReadonlySet<number> = new Set();
 
@@ -48,60 +47,60 @@ export class TwoPhaseState {
 
   /** Whether the slot is locked. */
   isHeld(slot: number): boolean {
-    return this.loans.length > 0 && this.#lockedSlots.has(slot);
+    return this.locks.length > 0 && this.#lockedSlots.has(slot);
   }
 
   find(number: number): SlotLock | undefined {
-    return this.loans.find((lock) => lock.number === number);
+    return this.locks.find((lock) => lock.number === number);
   }
 
-  /** Takes a lock. */
-  lend(lock: SlotLock): void {
-    this.#replace([...this.loans, lock], this.debts);
+  add(lock: SlotLock): void {
+    this.#replace([...this.locks, lock], this.unacknowledged);
   }
 
   /** Releases a lock. */
   end(lock: SlotLock): void {
     this.#replace(
-      this.loans.filter((each) => each !== lock),
-      this.debts,
+      this.locks.filter((each) => each !== lock),
+      this.unacknowledged,
     );
   }
 
-  decide({ paid: acknowledged, debts: unacknowledged }: Pick<Decision, 'paid' | 'debts'>): void {
-    const left = this.debts.filter(
+  decide({
+    acknowledged,
+    unacknowledged,
+  }: Pick<Decision, 'acknowledged' | 'unacknowledged'>): void {
+    const left = this.unacknowledged.filter(
       (commit) =>
-        !acknowledged.some(
-          ({ group, loan: lock }) => group === commit.group && lock === commit.loan,
-        ),
+        !acknowledged.some(({ group, lock }) => group === commit.group && lock === commit.lock),
     );
-    this.#replace(this.loans, [...left, ...unacknowledged]);
+    this.#replace(this.locks, [...left, ...unacknowledged]);
   }
 
   /** For live.db and the digest; empty when no two-phase commit is open. */
   get bytes(): Buffer {
-    if (this.loans.length + this.debts.length === 0) return noBytes;
+    if (this.locks.length + this.unacknowledged.length === 0) return noBytes;
     return packedReply([
-      this.loans.map((lock) => [lock.number, lock.timeMs, lock.applyVersion, lock.bytes]),
-      this.debts.map(({ group, loan: lock, release }) => [group, lock, release]),
+      this.locks.map((lock) => [lock.number, lock.timeMs, lock.applyVersion, lock.bytes]),
+      this.unacknowledged.map(({ group, lock, release }) => [group, lock, release]),
     ]);
   }
 
   load(bytes: Uint8Array | undefined): void {
-    const { loans: locks, debts: unacknowledged } = readOpenCommits(bytes);
+    const { locks, unacknowledged } = readOpenCommits(bytes);
     this.#use(locks, unacknowledged);
   }
 
   #replace(locks: readonly SlotLock[], unacknowledged: readonly UnacknowledgedCommit[]): void {
-    const before = [this.loans, this.debts] as const;
+    const before = [this.locks, this.unacknowledged] as const;
     this.#undo.push({ undo: () => this.#use(...before), settle: () => {} });
     this.#use(locks, unacknowledged);
   }
 
   #use(locks: readonly SlotLock[], unacknowledged: readonly UnacknowledgedCommit[]): void {
-    if (locks !== this.loans) this.#lockedSlots = new Set(locks.flatMap(({ slots }) => slots));
-    this.loans = locks;
-    this.debts = unacknowledged;
+    if (locks !== this.locks) this.#lockedSlots = new Set(locks.flatMap(({ slots }) => slots));
+    this.locks = locks;
+    this.unacknowledged = unacknowledged;
   }
 }
 
@@ -110,13 +109,13 @@ type PackedTwoPhaseState = [[number, number, number, Buffer][], [number, number,
 /** Reads `TwoPhaseState.bytes`. */
 export function readOpenCommits(
   bytes: Uint8Array | undefined,
-): Pick<TwoPhaseState, 'loans' | 'debts'> {
-  if (bytes === undefined || bytes.length === 0) return { loans: [], debts: [] };
+): Pick<TwoPhaseState, 'locks' | 'unacknowledged'> {
+  if (bytes === undefined || bytes.length === 0) return { locks: [], unacknowledged: [] };
   const [locks, unacknowledged] = unpackReply(Buffer.from(bytes)) as PackedTwoPhaseState;
   return {
-    loans: locks.map(([number, timeMs, applyVersion, hold]) => {
+    locks: locks.map(([number, timeMs, applyVersion, hold]) => {
       return { ...readHold(hold), number, timeMs, applyVersion, bytes: hold };
     }),
-    debts: unacknowledged.map(([group, lock, release]) => ({ group, loan: lock, release })),
+    unacknowledged: unacknowledged.map(([group, lock, release]) => ({ group, lock, release })),
   };
 }

@@ -54,7 +54,7 @@ export function stateDigest(keyspace: Keyspace, { stamp, applyVersion }: DigestN
     addRow(hash, [Buffer.from(stateOf(feed)), outbox.first]);
     for (let at = outbox.first; at <= outbox.last; at++) hash.update(outbox.at(at)!, 'latin1');
   }
-  const { bytes: twoPhase } = keyspace.rounds;
+  const { bytes: twoPhase } = keyspace.twoPhase;
   if (twoPhase.length > 0) addRow(hash, [twoPhase]);
   for (const { index, position } of keyspace.leftOut.passed) addRow(hash, [index, position]);
   for (const row of keyspace.sessions.rows) {

@@ -13,7 +13,7 @@ import { type EffectWriter, effectBytesMax, type Word } from '../../types/shared
 export type EffectMark =
   /** At the coordinator: these commits are one transaction. */
   | { readonly kind: 'decision'; readonly commits: readonly (readonly [number, number])[] }
-  /** At a participant. `loan` is the number of the lock that the commit releases. */
+  /** At a participant, with the number of the lock that the commit releases. */
   | { readonly kind: 'commit'; readonly loan: number }
   | {
       readonly kind: 'handOver' | 'takeOver';

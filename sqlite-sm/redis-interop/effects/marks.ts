@@ -8,19 +8,19 @@ import type { EffectMark } from './effect-log.js';
 
 /** The mark of a command that is about to run. A repeated step has none. */
 export function markBefore(
-  { rounds: twoPhase, slotMoves }: Keyspace,
+  { twoPhase, slotMoves }: Keyspace,
   name: string,
   args: readonly Buffer[],
 ): EffectMark | undefined {
   switch (name) {
     case 'holt|decide': {
-      const commits = readDecision(args[1]!).debts.map(
-        ({ group, loan: lock }) => [group, lock] as const,
+      const commits = readDecision(args[1]!).unacknowledged.map(
+        ({ group, lock }) => [group, lock] as const,
       );
       return commits.length > 0 ? { kind: 'decision', commits } : undefined;
     }
     case 'holt|release': {
-      const { loan: lock, parts, contents } = readRelease(args[1]!);
+      const { lock, parts, contents } = readRelease(args[1]!);
       const isCommit = parts.length + contents.length > 0 && twoPhase.find(lock) !== undefined;
       return isCommit ? { kind: 'commit', loan: lock } : undefined;
     }

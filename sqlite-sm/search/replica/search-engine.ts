@@ -209,7 +209,7 @@ export class SearchEngine {
   /** A two-phase commit is acknowledged before it is applied here, but after it is prepared. */
   *#awaitLocks(): Task {
     const last = this.#host.keyspace.numbers.last;
-    while (this.#host.keyspace.rounds.loans.some(({ number }) => number <= last)) {
+    while (this.#host.keyspace.twoPhase.locks.some(({ number }) => number <= last)) {
       yield this.#environment.progress.wait;
     }
   }

@@ -89,12 +89,12 @@ function finishMove(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (move.isDone) return 1;
   if (move.batches !== batches) return otherBatch;
   // The flush would delete these keys too, though their source may have committed it long ago.
-  if (keyspace.rounds.loans.some(hasFlush)) {
+  if (keyspace.twoPhase.locks.some(hasFlush)) {
     keyspace.slotMoves.abort(number);
     return 0;
   }
   // The first feed is newer than the move, or the source is ahead in a change of the feeds.
-  if ((feeds !== undefined && !move.defersExpiry) || keyspace.rounds.loans.some(changesFeeds)) {
+  if ((feeds !== undefined && !move.defersExpiry) || keyspace.twoPhase.locks.some(changesFeeds)) {
     keyspace.slotMoves.abort(number);
     return 0;
   }
@@ -143,7 +143,7 @@ function handOver(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (isKnown) return 1;
   if (keyspace.importMode.state) return importRefusal(keyspace.importMode.state);
   const given = slotsIn(slots);
-  const isLocked = keyspace.rounds.loans.some((lock) =>
+  const isLocked = keyspace.twoPhase.locks.some((lock) =>
     lock.slots.some((slot) => given[slot] === 1),
   );
   // The target would not know which keys of a dropped index are left to delete.

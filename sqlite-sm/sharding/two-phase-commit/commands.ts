@@ -26,13 +26,13 @@ import { decodePart, underLock } from './dry-run.js';
 
 /** The prepare step. Returns the number of the lock, or 0 if a slot is locked or not owned. */
 function hold(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  const { rounds: twoPhase, ownedSlots, stampMs: timeMs, applyVersion } = keyspace;
+  const { twoPhase, ownedSlots, stampMs: timeMs, applyVersion } = keyspace;
   // The lock outlives the entry.
   const bytes = Buffer.from(args[1] as Buffer);
   const prepared = readHold(bytes);
   if (!prepared.slots.every((slot) => ownedSlots.has(slot) && !twoPhase.isHeld(slot))) return 0;
   const number = keyspace.numbers.draw();
-  twoPhase.lend({ ...prepared, number, timeMs, applyVersion, bytes });
+  twoPhase.add({ ...prepared, number, timeMs, applyVersion, bytes });
   return number;
 }
 
@@ -41,8 +41,8 @@ function hold(keyspace: Keyspace, args: readonly Buffer[]): Reply {
  * have their replies.
  */
 function release(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  const { loan: number, parts, corrected, contents } = readRelease(args[1] as Buffer);
-  const lock = keyspace.rounds.find(number);
+  const { lock: number, parts, corrected, contents } = readRelease(args[1] as Buffer);
+  const lock = keyspace.twoPhase.find(number);
   if (lock === undefined) return 0;
   const writes = parts.map((place) => {
     const { commands } = decodePart(corrected.get(place) ?? (lock.parts[place] as Buffer));
@@ -50,7 +50,7 @@ function release(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   });
   const put = { kind: writeKind, db: 0, args: [putKeysName, ...contents] } as const;
   // From here on each command is complete by itself, so this one must not throw.
-  keyspace.rounds.end(lock);
+  keyspace.twoPhase.end(lock);
   keyspace.settle();
   const { stampMs, feeds } = keyspace;
   keyspace.budget.free(() => {
@@ -83,7 +83,7 @@ const putEvents: KeyEvents = ({ args }, tell) => {
 };
 
 function decide(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  const { rounds: twoPhase, scripts, sessions, counts } = keyspace;
+  const { twoPhase, scripts, sessions, counts } = keyspace;
   // Unacknowledged commits and replies outlive the entry.
   const decision = readDecision(Buffer.from(args[1] as Buffer));
   twoPhase.decide(decision);

@@ -10,12 +10,12 @@ import {
 } from '../../keyspace/group-state/two-phase-records.js';
 
 export type LoggedStep =
-  /** A prepare. `crossingGroup` is the coordinator. */
-  | { readonly kind: 'hold'; readonly crossingGroup: number }
-  /** A decision. `debts` are the commits that the participants have yet to acknowledge. */
-  | { readonly kind: 'decide'; readonly debts: readonly UnacknowledgedCommit[] }
-  /** A commit or an abort. `loan` is the number of the lock. */
-  | { readonly kind: 'release'; readonly loan: number; readonly hasEffect: boolean };
+  /** A prepare. */
+  | { readonly kind: 'hold'; readonly coordinator: number }
+  /** A decision, with the commits that the participants have yet to acknowledge. */
+  | { readonly kind: 'decide'; readonly unacknowledged: readonly UnacknowledgedCommit[] }
+  /** A commit or an abort, with the number of its lock. */
+  | { readonly kind: 'release'; readonly lock: number; readonly hasEffect: boolean };
 
 const namePrefix = Buffer.from('holt|');
 
@@ -40,12 +40,12 @@ function stepOf([name, bytes]: readonly Buffer[]): LoggedStep | undefined {
   if (bytes === undefined) return undefined;
   switch (name?.toString('latin1')) {
     case 'holt|hold':
-      return { kind: 'hold', crossingGroup: readHold(bytes).crossingGroup };
+      return { kind: 'hold', coordinator: readHold(bytes).coordinator };
     case 'holt|decide':
-      return { kind: 'decide', debts: readDecision(bytes).debts };
+      return { kind: 'decide', unacknowledged: readDecision(bytes).unacknowledged };
     case 'holt|release': {
-      const { loan: lock, parts, contents } = readRelease(bytes);
-      return { kind: 'release', loan: lock, hasEffect: parts.length + contents.length > 0 };
+      const { lock, parts, contents } = readRelease(bytes);
+      return { kind: 'release', lock, hasEffect: parts.length + contents.length > 0 };
     }
     default:
       return undefined;

@@ -532,7 +532,7 @@ export class SlotMover {
     const locksMovingSlot = ({ slots: locked }: SlotLock): boolean =>
       locked.some((slot) => moving[slot] === 1);
     const untilMs = monotonicMs() + promptMsMax;
-    while (machine.twoPhase.loans.some(locksMovingSlot) && monotonicMs() < untilMs)
+    while (machine.twoPhase.locks.some(locksMovingSlot) && monotonicMs() < untilMs)
       yield* this.#pause(1);
   }
 

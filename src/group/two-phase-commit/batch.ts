@@ -155,12 +155,12 @@ export class Batch {
     const result =
       copying.length === 0 ? noScratchResult : this.#runOnScratch(copying, scratch(), monotonicMs);
     const releases = new Map<number, Release>();
-    for (const [group, { loan: lock }] of this.votes) {
+    for (const [group, { lock }] of this.votes) {
       if (lock === 0) continue;
       const contents = result.changes.get(group);
       const corrected = this.corrections.recordsOf(group);
       const parts = places.get(group)!;
-      releases.set(group, { loan: lock, parts, corrected, ...(contents && { contents }) });
+      releases.set(group, { lock, parts, corrected, ...(contents && { contents }) });
     }
     const answer = (): void => {
       for (const item of this.#items) item.call.answer(answerFor(item, item.answer));
@@ -183,7 +183,7 @@ export class Batch {
     const isFirstCopy = item === this.#items.find(({ division }) => division.needsContents);
     return [...item.places].every(([group, at]) => {
       const vote = this.votes.get(group);
-      if (vote === undefined || vote.loan === 0 || vote.places[at]! < 0) return false;
+      if (vote === undefined || vote.lock === 0 || vote.places[at]! < 0) return false;
       return isFirstCopy || vote.outcomes[at]!.kind !== 'later';
     });
   }
@@ -212,7 +212,7 @@ export class Batch {
   ): ScratchResult {
     const untilMs = monotonicMs() + scratchMsMax;
     const groups = new Map<number, number>();
-    const contents = [...this.votes.values()].filter(({ loan: lock }) => lock > 0);
+    const contents = [...this.votes.values()].filter(({ lock }) => lock > 0);
     try {
       scratch.begin(
         contents.map((vote) => vote.contents),

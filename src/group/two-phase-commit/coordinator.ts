@@ -82,7 +82,7 @@ const bytesMax = 1024 * 1024;
 const conflictsMax = 3;
 /** For so long after a group could not take corrected parts, element moves copy their keys. */
 const copyingMs = 1000;
-const noDecision: Decision = { paid: [], debts: [], commands: [], scripts: [] };
+const noDecision: Decision = { acknowledged: [], unacknowledged: [], commands: [], scripts: [] };
 
 export class Coordinator {
   /** Batches that were decided here. */
@@ -97,7 +97,7 @@ export class Coordinator {
   #awaited: { readonly groups: Set<number>; readonly resume: () => void } | undefined;
   /** Commits in flight, and acknowledged ones that the next decision forgets; by `idOf`. */
   readonly #inFlight = new Set<string>();
-  readonly #acknowledged = new Map<string, Pick<UnacknowledgedCommit, 'group' | 'loan'>>();
+  readonly #acknowledged = new Map<string, Pick<UnacknowledgedCommit, 'group' | 'lock'>>();
   readonly #unlocking = new UnlockingSlots(() => this.#wake());
 
   constructor(options: CoordinatorOptions) {
@@ -106,7 +106,7 @@ export class Coordinator {
 
   /** A batch is in progress, or the state has unacknowledged commits. */
   get hasOpenBatches(): boolean {
-    return this.#isBusy || this.#options.machine.twoPhase.debts.length > 0;
+    return this.#isBusy || this.#options.machine.twoPhase.unacknowledged.length > 0;
   }
 
   get #isBusy(): boolean {
@@ -135,15 +135,15 @@ export class Coordinator {
    * An in-doubt participant asks for the outcome. The empty decision confirms leadership, and once
    * it is applied, so is every decision appended before it.
    */
-  onAsk(call: CrossGroupCall, { round: batchId, group, loan: lock }: AskMessage): void {
+  onAsk(call: CrossGroupCall, { batchId, group, lock }: AskMessage): void {
     const { log, machine, versions } = this.#options;
     if (!versions.has(featureVersions.twoPhaseCommit)) return call.answer(uncertainReply);
     versions.use(featureVersions.twoPhaseCommit);
     const wasUndecided = this.#undecided === batchId;
     log.propose(twoPhaseArgs.decide(noDecision), (reply) => {
       if (reply !== 1) return call.answer(uncertainReply);
-      const needsAck = machine.twoPhase.debts.some(
-        (commit) => commit.group === group && commit.loan === lock,
+      const needsAck = machine.twoPhase.unacknowledged.some(
+        (commit) => commit.group === group && commit.lock === lock,
       );
       call.answer(wasUndecided || needsAck ? underWay : never);
     });
@@ -158,7 +158,10 @@ export class Coordinator {
     this.#unlocking.keep((group) => log.reaches(group));
     this.#resendCommits();
     if (this.#isBusy || this.#acknowledged.size === 0) return;
-    log.propose(twoPhaseArgs.decide({ ...noDecision, paid: this.#takeAcknowledged() }), () => {});
+    log.propose(
+      twoPhaseArgs.decide({ ...noDecision, acknowledged: this.#takeAcknowledged() }),
+      () => {},
+    );
   }
 
   /** This replica has stopped serving. The proxies' links are already closed. */
@@ -269,15 +272,15 @@ export class Coordinator {
     const outcome = batch.decide(() => machine.twoPhase.workbench, monotonicMs);
     const releases = [...outcome.releases].map(([group, release]) => {
       const needsAck = release.parts.length > 0 || release.contents !== undefined;
-      return { group, loan: release.loan, release: packRelease(release), needsAck };
+      return { group, lock: release.lock, release: packRelease(release), needsAck };
     });
     log.hear(batch.timeMs);
     // Reads need an entry too: a newer leader could have unlocked one group before another locked.
     const { commands, scripts } = outcome;
     const unacknowledged = releases.filter(({ needsAck }) => needsAck);
     const args = twoPhaseArgs.decide({
-      paid: this.#takeAcknowledged(),
-      debts: unacknowledged,
+      acknowledged: this.#takeAcknowledged(),
+      unacknowledged,
       commands,
       scripts,
     });
@@ -306,8 +309,8 @@ export class Coordinator {
     return this.#await([...batch.prepares.keys()], (onAnswered) => {
       const head = {
         kind: 'hold',
-        round: name,
-        crossingGroup: coordinator,
+        batchId: name,
+        coordinator,
         stampMs: log.nowMs(),
       } as const;
       for (const [group, body] of batch.prepares) {
@@ -318,10 +321,10 @@ export class Coordinator {
             if (vote !== undefined) batch.votes.set(group, vote);
             if (answer === notSupported || answer === unknownElsewhereReply)
               batch.unsupported.add(group);
-          } else if (vote !== undefined && vote.loan > 0 && log.isServing) {
+          } else if (vote !== undefined && vote.lock > 0 && log.isServing) {
             // A late vote: the batch has continued without this group, so abort there.
-            const release = packRelease({ loan: vote.loan, parts: [] });
-            this.#sendDecision({ group, loan: vote.loan, release });
+            const release = packRelease({ lock: vote.lock, parts: [] });
+            this.#sendDecision({ group, lock: vote.lock, release });
           }
         });
       }
@@ -332,18 +335,14 @@ export class Coordinator {
   #retry({ prepares, votes, corrections }: Batch, groups: readonly number[]): Procedure {
     return this.#await(groups, (onAnswered) => {
       for (const group of groups) {
-        const { loan: lock, places } = votes.get(group)!;
+        const { lock, places } = votes.get(group)!;
         const before = places.slice(0, prepares.get(group)!.fetchedFrom);
         const fetchedFrom = before.filter((place) => place >= 0).length;
         const corrected = corrections.recordsOf(group);
-        this.#options.log.send(
-          group,
-          { kind: 'retry', loan: lock, fetchedFrom, corrected },
-          (answer) => {
-            const retried = readRetried(answer);
-            if (onAnswered(group) && retried !== undefined) corrections.onDryRun(group, retried);
-          },
-        );
+        this.#options.log.send(group, { kind: 'retry', lock, fetchedFrom, corrected }, (answer) => {
+          const retried = readRetried(answer);
+          if (onAnswered(group) && retried !== undefined) corrections.onDryRun(group, retried);
+        });
       }
     });
   }
@@ -351,8 +350,8 @@ export class Coordinator {
   /** Unlocks the slots without a decision. Of several transactions, each may fit on its own. */
   #abortTooLong(requests: readonly BatchRequest[], locks: readonly UnacknowledgedCommit[]): void {
     this.#undecided = undefined;
-    for (const { group, loan: lock } of locks) {
-      this.#sendDecision({ group, loan: lock, release: packRelease({ loan: lock, parts: [] }) });
+    for (const { group, lock } of locks) {
+      this.#sendDecision({ group, lock, release: packRelease({ lock, parts: [] }) });
     }
     for (const { call } of requests)
       call.answer(requests.length === 1 ? decisionTooLong : deferred);
@@ -392,7 +391,7 @@ export class Coordinator {
 
   #resendCommits(): void {
     const { machine, cluster } = this.#options;
-    for (const commit of machine.twoPhase.debts) {
+    for (const commit of machine.twoPhase.unacknowledged) {
       const id = idOf(commit);
       // A removed group had no slots, so it has released this lock, and it cannot answer now.
       if (cluster.wasRemoved(commit.group)) this.#acknowledged.set(id, commit);
@@ -401,25 +400,25 @@ export class Coordinator {
   }
 
   #sendDecision(
-    { group, loan: lock, release }: UnacknowledgedCommit,
+    { group, lock, release }: UnacknowledgedCommit,
     done?: () => void,
     authors: Authors = noAuthors,
   ): void {
     const { log, machine } = this.#options;
-    const id = idOf({ group, loan: lock });
+    const id = idOf({ group, lock });
     this.#inFlight.add(id);
     log.send(group, { kind: 'release', stampMs: log.nowMs(), release, authors }, (answer) => {
       this.#inFlight.delete(id);
-      const needsAck = machine.twoPhase.debts.some((commit) => idOf(commit) === id);
+      const needsAck = machine.twoPhase.unacknowledged.some((commit) => idOf(commit) === id);
       if (typeof answer === 'number' && needsAck && log.isServing) {
         log.hear(answer);
-        this.#acknowledged.set(id, { group, loan: lock });
+        this.#acknowledged.set(id, { group, lock });
       }
       done?.();
     });
   }
 
-  #takeAcknowledged(): Pick<UnacknowledgedCommit, 'group' | 'loan'>[] {
+  #takeAcknowledged(): Pick<UnacknowledgedCommit, 'group' | 'lock'>[] {
     const acknowledged = [...this.#acknowledged.values()];
     this.#acknowledged.clear();
     return acknowledged;
@@ -435,6 +434,6 @@ function hasClientWrites({ transaction }: CoordinatorRequest, state: ImportState
   });
 }
 
-function idOf({ group, loan: lock }: Pick<UnacknowledgedCommit, 'group' | 'loan'>): string {
+function idOf({ group, lock }: Pick<UnacknowledgedCommit, 'group' | 'lock'>): string {
   return `${group} ${lock}`;
 }

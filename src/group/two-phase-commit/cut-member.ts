@@ -48,7 +48,7 @@ export class CutMember {
       await this.#join(coordinator, ask);
       let problem: string | undefined;
       if (!(await confirm())) problem = 'a replica is behind';
-      else if (machine.twoPhase.loans.some((lock) => lock.crossingGroup !== coordinator)) {
+      else if (machine.twoPhase.locks.some((lock) => lock.coordinator !== coordinator)) {
         problem = 'another group leads rounds as well';
       } else taking = take();
       const lastIndex = taking && (await this.#whenFixed(taking));

@@ -12,7 +12,7 @@ import {
 } from '../../link/index.js';
 
 export interface LockedReadsOptions {
-  readonly twoPhase: Pick<TwoPhaseWork, 'loans' | 'isHeld'>;
+  readonly twoPhase: Pick<TwoPhaseWork, 'locks' | 'isHeld'>;
   readonly settings: { readonly electionHoldMs: number };
   readonly timers: Pick<Timers, 'every'>;
   readonly monotonicMs: () => number;
@@ -39,7 +39,7 @@ export class LockedReads {
   /** Returns true when the read has to wait. It is then run again, or answered with an error. */
   holdsBack(pending: PendingRead): boolean {
     const { twoPhase, settings, timers, monotonicMs } = this.#options;
-    if (twoPhase.loans.length === 0) return false;
+    if (twoPhase.locks.length === 0) return false;
     const slots = pending.neededSlots;
     const isLocked = slots.some((slot) => twoPhase.isHeld(slot)) || looksAtAllKeys(pending, slots);
     if (!isLocked) return false;

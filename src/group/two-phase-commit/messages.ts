@@ -41,8 +41,8 @@ const olderCoordinatorVersion = 13;
 
 export interface PrepareMessage {
   readonly kind: 'hold';
-  readonly round: string;
-  readonly crossingGroup: number;
+  readonly batchId: string;
+  readonly coordinator: number;
   /** The sender's time: a lower bound for the timestamps of the resulting entries. */
   readonly stampMs: number;
   /** Parts from this index on list keys whose contents are fetched. */
@@ -57,7 +57,7 @@ export interface PrepareMessage {
 /** Only for a lock with the feature `twoPhaseCorrections`. */
 export interface RetryMessage {
   readonly kind: 'retry';
-  readonly loan: number;
+  readonly lock: number;
   /** As in `PrepareMessage`, but as an index among the prepared parts. */
   readonly fetchedFrom: number;
   /** The highest apply version that the sender knows. Left out: it is this program. */
@@ -77,9 +77,9 @@ export interface CommitMessage {
 
 export interface AskMessage {
   readonly kind: 'ask';
-  readonly round: string;
+  readonly batchId: string;
   readonly group: number;
-  readonly loan: number;
+  readonly lock: number;
 }
 
 /** From a replica that takes a snapshot for a backup (cuts.ts). */
@@ -101,7 +101,7 @@ export const notSupported = 0;
 /** A participant's vote: the answer to a prepare. */
 export interface Prepared {
   /** The ID of the lock. 0: nothing is locked. */
-  readonly loan: number;
+  readonly lock: number;
   readonly timeMs: number;
   /** Of the lock. 0 from a leader of release 0.5.0. */
   readonly applyVersion: number;
@@ -118,14 +118,7 @@ export interface Prepared {
 export function packMessage(message: LeaderMessage): Buffer {
   switch (message.kind) {
     case 'hold': {
-      const {
-        round: batchId,
-        crossingGroup: coordinator,
-        stampMs,
-        fetchedFrom,
-        parts,
-        hasGuesses,
-      } = message;
+      const { batchId, coordinator, stampMs, fetchedFrom, parts, hasGuesses } = message;
       const packed = parts.map(({ record, isGrowing, locked }) => [record, isGrowing, locked]);
       return packedReply([
         'hold',
@@ -141,7 +134,7 @@ export function packMessage(message: LeaderMessage): Buffer {
     case 'retry':
       return packedReply([
         'retry',
-        message.loan,
+        message.lock,
         message.fetchedFrom,
         [...message.corrected],
         message.coordinatorVersion ?? applyVersionMax,
@@ -149,7 +142,7 @@ export function packMessage(message: LeaderMessage): Buffer {
     case 'release':
       return packedReply(['release', message.stampMs, message.release, ...packAuthors(message)]);
     case 'ask':
-      return packedReply(['ask', message.round, message.group, message.loan]);
+      return packedReply(['ask', message.batchId, message.group, message.lock]);
     case 'join':
     case 'leave':
       return packedReply([message.kind, message.cut, message.group]);
@@ -163,8 +156,8 @@ export function readMessage(body: Buffer): LeaderMessage {
     case 'hold':
       return {
         kind: 'hold',
-        round: bytesOf(rest[0]).toString(),
-        crossingGroup: numberOf(rest[1]),
+        batchId: bytesOf(rest[0]).toString(),
+        coordinator: numberOf(rest[1]),
         stampMs: numberOf(rest[2]),
         fetchedFrom: numberOf(rest[3]),
         coordinatorVersion: numberOf(rest[6] ?? olderCoordinatorVersion),
@@ -184,7 +177,7 @@ export function readMessage(body: Buffer): LeaderMessage {
       const corrected = new Map(parts.map(([place, record]) => [numberOf(place), bytesOf(record)]));
       return {
         kind: 'retry',
-        loan: numberOf(rest[0]),
+        lock: numberOf(rest[0]),
         fetchedFrom: numberOf(rest[1]),
         corrected,
         coordinatorVersion: numberOf(rest[3] ?? olderCoordinatorVersion),
@@ -199,7 +192,7 @@ export function readMessage(body: Buffer): LeaderMessage {
       };
     case 'ask': {
       const [group, lock] = [numberOf(rest[1]), numberOf(rest[2])];
-      return { kind: 'ask', round: bytesOf(rest[0]).toString(), group, loan: lock };
+      return { kind: 'ask', batchId: bytesOf(rest[0]).toString(), group, lock };
     }
     case 'join':
       return { kind: 'join', cut: bytesOf(rest[0]).toString(), group: numberOf(rest[1]) };
@@ -233,7 +226,7 @@ const changed = 0;
 const later = 1;
 
 export function packPrepared(vote: Prepared): Reply {
-  const { loan: lock, timeMs, shortage, outcomes, places, contents, moved, applyVersion } = vote;
+  const { lock, timeMs, shortage, outcomes, places, contents, moved, applyVersion } = vote;
   return [lock, timeMs, shortage, outcomes.map(packOutcome), places, contents, moved, applyVersion];
 }
 
@@ -273,7 +266,7 @@ export function readPrepared(answer: Reply): Prepared | undefined {
   const [lock, timeMs, shortage, packed, places, contents, moved, applyVersion = 0] =
     answer as PackedVote;
   const outcomes = packed.map(readOutcome);
-  return { loan: lock, timeMs, applyVersion, shortage, outcomes, places, contents, moved };
+  return { lock, timeMs, applyVersion, shortage, outcomes, places, contents, moved };
 }
 
 /** Undefined: the answer is an error. */

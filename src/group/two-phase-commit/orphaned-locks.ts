@@ -40,8 +40,8 @@ export class OrphanedLocks implements LockAdministration {
 
   list(): LockList {
     const { machine, log } = this.#options;
-    const locks = machine.twoPhase.loans.map((lock) => {
-      const { number, crossingGroup: coordinator, slots } = lock;
+    const locks = machine.twoPhase.locks.map((lock) => {
+      const { number, coordinator, slots } = lock;
       const keys = writtenKeys(lock);
       return {
         number,
@@ -57,14 +57,13 @@ export class OrphanedLocks implements LockAdministration {
   /** A follower stores a decision before it hears that it is committed, and applies it. */
   async decision(participant: number, number: number): Promise<Buffer | undefined> {
     const { machine, node } = this.#options;
-    const find = (unacknowledged: typeof machine.twoPhase.debts): Buffer | undefined =>
-      unacknowledged.find(({ group, loan: lock }) => group === participant && lock === number)
-        ?.release;
-    let found = find(machine.twoPhase.debts);
+    const find = (unacknowledged: typeof machine.twoPhase.unacknowledged): Buffer | undefined =>
+      unacknowledged.find(({ group, lock }) => group === participant && lock === number)?.release;
+    let found = find(machine.twoPhase.unacknowledged);
     const { lastIndex } = node.status();
     for (let index = machine.appliedIndex + 1; index <= lastIndex && !found; index += 1) {
       const steps = twoPhaseSteps(await this.#commandsAt(index));
-      found = find(steps.flatMap((step) => (step.kind === 'decide' ? step.debts : [])));
+      found = find(steps.flatMap((step) => (step.kind === 'decide' ? step.unacknowledged : [])));
     }
     return found;
   }
@@ -72,16 +71,16 @@ export class OrphanedLocks implements LockAdministration {
   async release(number: number, decided: Buffer | undefined): Promise<void> {
     const { machine, log, onEvent } = this.#options;
     if (!log.isServing) throw new Error('this replica does not lead its group');
-    const lock = machine.twoPhase.loans.find((each) => each.number === number);
+    const lock = machine.twoPhase.locks.find((each) => each.number === number);
     if (lock === undefined) throw new Error('there is no such loan');
-    const { crossingGroup: coordinator } = lock;
+    const { coordinator } = lock;
     if (log.reaches(coordinator)) {
       throw new Error(`group ${coordinator} has a leader, which ends its rounds by itself`);
     }
     if (decided !== undefined && !fits(decided, lock)) {
       throw new Error('that is no decision about this loan');
     }
-    const args = twoPhaseArgs.release(decided ?? packRelease({ loan: number, parts: [] }));
+    const args = twoPhaseArgs.release(decided ?? packRelease({ lock: number, parts: [] }));
     const reply = await new Promise((resolve) => log.propose(args, resolve));
     if (reply !== 1) throw new Error('the loan may not have ended as asked: look again');
     const fields = { loan: number, crossingGroup: coordinator, isDecided: decided !== undefined };
@@ -111,7 +110,7 @@ function writtenKeys({ parts }: SlotLock): string[] {
 
 function fits(bytes: Buffer, { number, parts: prepared }: SlotLock): boolean {
   try {
-    const { loan: lock, parts, contents } = readRelease(bytes);
+    const { lock, parts, contents } = readRelease(bytes);
     return (
       lock === number &&
       parts.every((place, at) => Number.isInteger(place) && place > (parts[at - 1] ?? -1)) &&

@@ -102,13 +102,13 @@ export class Participant {
       const fetchedFrom = places.filter(
         (place, at) => place >= 0 && at < message.fetchedFrom,
       ).length;
-      const dryRun = lock && machine.twoPhase.try(lock, fetchedFrom, message.coordinatorVersion);
+      const dryRun = lock && machine.twoPhase.dryRun(lock, fetchedFrom, message.coordinatorVersion);
       if (dryRun && message.hasGuesses) this.#reports.set(lock!.number, dryRun.report);
       else dryRun?.report();
       const outcomes = checked.map(({ refusal }, at) => refusal ?? dryRun?.outcomes[places[at]!]);
       call.answer(
         packPrepared({
-          loan: lock?.number ?? 0,
+          lock: lock?.number ?? 0,
           timeMs: lock?.timeMs ?? 0,
           applyVersion: lock?.applyVersion ?? 0,
           shortage: capacity.shortage,
@@ -120,35 +120,32 @@ export class Participant {
       );
     };
     if (parts.length === 0) return answer(undefined);
-    const { round: batchId, crossingGroup: coordinator, stampMs } = message;
+    const { batchId, coordinator, stampMs } = message;
     const list = [...slots];
     const allowsCorrections =
       message.hasGuesses && versions.has(featureVersions.twoPhaseCorrections);
     versions.use(Math.max(version, allowsCorrections ? featureVersions.twoPhaseCorrections : 0));
     log.hear(stampMs);
     locks.reserve(list);
-    log.propose(
-      twoPhaseArgs.hold({ round: batchId, crossingGroup: coordinator, slots: list, parts }),
-      (number) => {
-        locks.unreserve(list);
-        const lock = this.#options.machine.twoPhase.loans.find((each) => each.number === number);
-        if (lock === undefined) this.#options.onFree();
-        if (!call.link.isClosed) answer(lock);
-      },
-    );
+    log.propose(twoPhaseArgs.hold({ batchId, coordinator, slots: list, parts }), (number) => {
+      locks.unreserve(list);
+      const lock = this.#options.machine.twoPhase.locks.find((each) => each.number === number);
+      if (lock === undefined) this.#options.onFree();
+      if (!call.link.isClosed) answer(lock);
+    });
   }
 
   /** Throws as `#check`. */
   retry(call: CrossGroupCall, message: RetryMessage): void {
-    const { loan: number, fetchedFrom, corrected, coordinatorVersion } = message;
+    const { lock: number, fetchedFrom, corrected, coordinatorVersion } = message;
     const { log, machine } = this.#options;
     // Throws for an invalid part, as `#check` does.
     for (const record of corrected.values()) slotsOf(readTransaction(record));
     log.atTurnEnd(() => {
-      const lock = machine.twoPhase.loans.find((each) => each.number === number);
+      const lock = machine.twoPhase.locks.find((each) => each.number === number);
       if (lock === undefined || !log.isServing) return call.answer(uncertainReply);
       const parts = lock.parts.map((part, place) => corrected.get(place) ?? part);
-      const dryRun = machine.twoPhase.try({ ...lock, parts }, fetchedFrom, coordinatorVersion);
+      const dryRun = machine.twoPhase.dryRun({ ...lock, parts }, fetchedFrom, coordinatorVersion);
       this.#reports.set(number, dryRun.report);
       call.answer(packRetried(dryRun));
     });
@@ -201,22 +198,22 @@ export class Participant {
   /** Called periodically while this replica serves. */
   tick(): void {
     const { machine, locks } = this.#options;
-    for (const lock of machine.twoPhase.loans) {
+    for (const lock of machine.twoPhase.locks) {
       if (locks.ageMs(lock) >= longMs && !this.#asking.has(lock.number)) this.#ask(lock);
     }
   }
 
-  #ask({ number, round: batchId, crossingGroup: coordinator }: SlotLock): void {
+  #ask({ number, batchId, coordinator }: SlotLock): void {
     const { log, group, cluster } = this.#options;
     this.#asking.add(number);
     const done = (): void => void this.#asking.delete(number);
     const onAnswer = (answer: Reply): void => {
       if (answer !== never || !log.isServing) return done();
-      log.propose(twoPhaseArgs.release(packRelease({ loan: number, parts: [] })), done);
+      log.propose(twoPhaseArgs.release(packRelease({ lock: number, parts: [] })), done);
     };
     // A group is removed only when all its commits are acknowledged.
     if (cluster.wasRemoved(coordinator)) onAnswer(never);
-    else log.send(coordinator, { kind: 'ask', round: batchId, group, loan: number }, onAnswer);
+    else log.send(coordinator, { kind: 'ask', batchId, group, lock: number }, onAnswer);
   }
 }
 

@@ -21,7 +21,7 @@ export class ReportedKeys {
 
   constructor({ feeds, twoPhase }: Pick<SqliteStateMachine, 'feeds' | 'twoPhase'>) {
     this.#feeds = feeds;
-    this.#isChanging = twoPhase.loans.some(({ parts }) => parts[0]?.includes(changeName));
+    this.#isChanging = twoPhase.locks.some(({ parts }) => parts[0]?.includes(changeName));
   }
 
   /** Whether the proxy has to send its commands one by one. */

@@ -10,7 +10,7 @@ import type { LockedSlots } from '../../cluster/index.js';
 export const longMs = 300;
 
 export class SlotLocks implements LockedSlots {
-  readonly #twoPhase: Pick<TwoPhaseWork, 'loans' | 'isHeld'>;
+  readonly #twoPhase: Pick<TwoPhaseWork, 'locks' | 'isHeld'>;
   readonly #monotonicMs: () => number;
   /** Slots of prepare entries that are not applied yet. */
   readonly #reserved = new Set<number>();
@@ -21,13 +21,13 @@ export class SlotLocks implements LockedSlots {
   endedCount = 0;
   heldMs = 0;
 
-  constructor(twoPhase: Pick<TwoPhaseWork, 'loans' | 'isHeld'>, monotonicMs: () => number) {
+  constructor(twoPhase: Pick<TwoPhaseWork, 'locks' | 'isHeld'>, monotonicMs: () => number) {
     this.#twoPhase = twoPhase;
     this.#monotonicMs = monotonicMs;
   }
 
   get isAny(): boolean {
-    return this.#reserved.size > 0 || this.#twoPhase.loans.length > 0;
+    return this.#reserved.size > 0 || this.#twoPhase.locks.length > 0;
   }
 
   has(slot: number): boolean {
@@ -35,7 +35,7 @@ export class SlotLocks implements LockedSlots {
   }
 
   get isLong(): boolean {
-    const [oldest] = this.#twoPhase.loans;
+    const [oldest] = this.#twoPhase.locks;
     return oldest !== undefined && this.ageMs(oldest) >= longMs;
   }
 
@@ -60,7 +60,7 @@ export class SlotLocks implements LockedSlots {
 
   /** Called after entries were applied. Returns whether a lock was released. */
   noticeReleases(): boolean {
-    const { loans: locks } = this.#twoPhase;
+    const { locks } = this.#twoPhase;
     if (locks === this.#seen) return false;
     this.#seen = locks;
     const nowMs = this.#monotonicMs();

@@ -137,9 +137,9 @@ export class TwoPhaseCommit {
   /** For the metadata group. */
   get longLocks(): Pick<GroupReport, 'heldSlots'> {
     const { machine, gate } = this.#options;
-    const heldSlots = machine.twoPhase.loans
+    const heldSlots = machine.twoPhase.locks
       .filter((lock) => gate.held.ageMs(lock) >= reportedMs)
-      .map(({ crossingGroup: coordinator, slots }) => ({
+      .map(({ coordinator, slots }) => ({
         byGroup: coordinator,
         count: slots.length,
       }));

@@ -73,9 +73,9 @@ export function replicaContext(parts: ReplicaParts): ServerContext {
         decidedCount: () => parts.twoPhase.decidedCount,
         releasedLocks: () => ({ count: gate.held.endedCount, totalMs: gate.held.heldMs }),
         lockedSlotCount: () =>
-          machine.twoPhase.loans.reduce((sum, { slots }) => sum + slots.length, 0),
+          machine.twoPhase.locks.reduce((sum, { slots }) => sum + slots.length, 0),
         oldestLockMs: () => {
-          const [oldest] = machine.twoPhase.loans;
+          const [oldest] = machine.twoPhase.locks;
           return oldest === undefined ? 0 : gate.held.ageMs(oldest);
         },
       },

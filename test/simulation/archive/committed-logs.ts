@@ -35,11 +35,11 @@ export class CommittedLogs {
     const logged = { ...copyOf(entry), group, appliedMs };
     log.push(logged);
     for (const step of [...commandsIn(entry)].flatMap((each) => [...twoPhaseStepsOf(each)])) {
-      if (step.kind === 'owe') {
-        const lock = `${step.group} ${step.loan}`;
+      if (step.kind === 'decide') {
+        const lock = `${step.group} ${step.lock}`;
         if (!this.#commits.has(lock)) this.#commits.set(lock, { decision: logged });
       } else if (step.kind === 'release' && step.outcome !== '') {
-        this.#commits.get(`${group} ${step.loan}`)!.commit ??= logged;
+        this.#commits.get(`${group} ${step.lock}`)!.commit ??= logged;
       }
     }
   }

@@ -90,7 +90,7 @@ function checkSlots(groups: readonly Group[]): void {
 }
 
 function checkContents({ group, restored, replayed }: Group, keys: readonly string[]): void {
-  const { loans: locks, debts: unacknowledged } = restored.twoPhase;
+  const { locks, unacknowledged } = restored.twoPhase;
   const openCount = locks.length + unacknowledged.length + restored.outgoingMoves.length;
   assert(openCount === 0, `The restored group ${group} has an open transaction or slot move`);
   const text = `The restored group ${group} differs from its log`;
@@ -98,7 +98,7 @@ function checkContents({ group, restored, replayed }: Group, keys: readonly stri
     return assert.equal(restored.audit.digest(), replayed.audit.digest(), text);
   }
   // The restore has ended transactions or moves. `checkTransactions` covers the locked slots.
-  const locked = replayed.twoPhase.loans.flatMap(({ slots }) => slots);
+  const locked = replayed.twoPhase.locks.flatMap(({ slots }) => slots);
   for (const key of keys) {
     if (!restored.ownsSlot(slotOfKey(key)) || locked.includes(slotOfKey(key))) continue;
     assert.deepEqual(read(restored, key), read(replayed, key), `${text} in ${key}`);

@@ -60,7 +60,7 @@ export function withSearches(plan: Plan, seed: number, changes: PlanChanges): Pl
     slotPlansPerSecond: isMoving ? Math.max(plan.slotPlansPerSecond, slotPlansPerSecondMin) : 0,
     writers: 0,
     readers: 0,
-    crossGroupClients: changes.rounds === true ? plan.crossGroupClients : 0,
+    crossGroupClients: changes.twoPhase === true ? plan.crossGroupClients : 0,
     mix: { ...plan.mix, flushes: 0, expiring: 0, collections: 0 },
     dataBytesMax: Number.POSITIVE_INFINITY,
   };

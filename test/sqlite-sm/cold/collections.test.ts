@@ -9,8 +9,8 @@ import {
   raiseVersionArgs,
   SqliteDisk,
   takeSlotsArgs,
-  twoPhaseArgs,
 } from '../../../sqlite-sm/index.js';
+import { twoPhaseArgs } from '../../../sqlite-sm/internal.js';
 import { loadLimits } from '../../../sqlite-sm/keyspace/containers/recent-loads.js';
 import { convertToSnapshot } from '../../../sqlite-sm/machine/inspect.js';
 import { findSnapshotDamage } from '../../../sqlite-sm/storage/disk/integrity.js';
@@ -125,11 +125,11 @@ describe('Large collections beyond the memory for values', () => {
     const parts = [encodeTransactionRecord(commands.map((each) => encodeBatch([each])))];
     harness.run(...takeSlotsArgs([[0, 16383]]));
     const slots = [keySlot(Buffer.from('a'))];
-    harness.run(...twoPhaseArgs.hold({ round: 'r', crossingGroup: 1, slots, parts }));
-    const { rounds } = harness.machine;
-    const [locked, inMemory] = [harness.machine.digest(), rounds.try(rounds.loans[0]!, 0)];
+    harness.run(...twoPhaseArgs.hold({ batchId: 'r', coordinator: 1, slots, parts }));
+    const { twoPhase } = harness.machine;
+    const [locked, inMemory] = [harness.machine.digest(), twoPhase.dryRun(twoPhase.locks[0]!, 0)];
     await pageOut(harness.machine);
-    const { contents, outcomes } = rounds.try(rounds.loans[0]!, 0);
+    const { contents, outcomes } = twoPhase.dryRun(twoPhase.locks[0]!, 0);
     assert.deepEqual([contents, outcomes], [inMemory.contents, inMemory.outcomes]);
     assert.deepEqual([harness.machine.digest(), readCount()], [locked, 4]);
   });

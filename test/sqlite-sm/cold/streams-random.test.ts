@@ -10,12 +10,11 @@ import {
   keySlot,
   type MachineEntry,
   MemoryBudget,
-  packRelease,
   raiseVersionArgs,
   type SqliteStateMachine,
   takeSlotsArgs,
-  twoPhaseArgs,
 } from '../../../sqlite-sm/index.js';
+import { packRelease, twoPhaseArgs } from '../../../sqlite-sm/internal.js';
 import {
   type Argument,
   encodeBatch,
@@ -113,13 +112,15 @@ class Twins {
   dryRun(commands: string[][], commits: boolean): void {
     const parts = [encodeTransactionRecord(commands.map((args) => encodeBatch([args])))];
     const slots = [keySlot(Buffer.from('t'))];
-    const loan = this.run(
-      twoPhaseArgs.hold({ round: 'r', crossingGroup: 1, slots, parts }),
+    const lock = this.run(
+      twoPhaseArgs.hold({ batchId: 'r', coordinator: 1, slots, parts }),
     ) as number;
-    const [outcome] = this.compare(({ rounds }) => rounds.try(rounds.loans[0]!, 1).outcomes);
+    const [outcome] = this.compare(
+      ({ twoPhase }) => twoPhase.dryRun(twoPhase.locks[0]!, 1).outcomes,
+    );
     this.run(
       twoPhaseArgs.release(
-        packRelease({ loan, parts: commits && outcome!.kind === 'ran' ? [0] : [] }),
+        packRelease({ lock, parts: commits && outcome!.kind === 'ran' ? [0] : [] }),
       ),
     );
   }

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { raiseVersionArgs, roundsApplyVersion, twoPhaseArgs } from '../../../sqlite-sm/index.js';
+import { raiseVersionArgs } from '../../../sqlite-sm/index.js';
+import { twoPhaseArgs } from '../../../sqlite-sm/internal.js';
 import { twoPhaseRowLimits } from '../../../sqlite-sm/storage/disk/two-phase-table.js';
 import { Sqlite } from '../../../sqlite-sm/storage/driver.js';
+import { twoPhaseApplyVersion } from '../apply-versions.js';
 import { copyAsAfterKill, useMachine } from '../machine-fixture.js';
 
 describe('Unacknowledged commits in live.db', () => {
@@ -15,14 +17,14 @@ describe('Unacknowledged commits in live.db', () => {
     Object.assign(twoPhaseRowLimits, realLimits);
   });
 
-  function decide(paid: number[], lock: number, byteLength: number): void {
+  function decide(ended: number[], lock: number, byteLength: number): void {
     const release = Buffer.from(Array.from({ length: byteLength }, (_, at) => at % 251));
-    const unacknowledged = byteLength === 0 ? [] : [{ group: 2, loan: lock, release }];
-    const acknowledged = paid.map((each) => ({ group: 2, loan: each }));
+    const unacknowledged = byteLength === 0 ? [] : [{ group: 2, lock, release }];
+    const acknowledged = ended.map((each) => ({ group: 2, lock: each }));
     harness().run(
       ...twoPhaseArgs.decide({
-        paid: acknowledged,
-        debts: unacknowledged,
+        acknowledged,
+        unacknowledged,
         commands: [],
         scripts: [],
       }),
@@ -57,7 +59,7 @@ describe('Unacknowledged commits in live.db', () => {
   });
 
   it('stay in the one row that release 0.5.0 reads, as long as it could have written them', () => {
-    harness().run(...raiseVersionArgs(roundsApplyVersion));
+    harness().run(...raiseVersionArgs(twoPhaseApplyVersion));
     decide([], 1, 4000);
     assert.deepEqual(reopen(), [4043]);
     decide([], 2, 2000);

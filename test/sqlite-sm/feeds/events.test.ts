@@ -67,9 +67,9 @@ describe('The events of a change feed', () => {
   it('come from the commit of each transaction over several groups', () => {
     group.create('s VALUES NEW');
     const parts = [transaction('INCR a', 'INCR a'), transaction('INCR a')];
-    const loan = group.run(...twoPhaseArgs.hold(holdOf(parts))) as number;
+    const lock = group.run(...twoPhaseArgs.hold(holdOf(parts))) as number;
     expect();
-    const release = { loan, parts: [0, 1] };
+    const release = { lock, parts: [0, 1] };
     group.run(...twoPhaseArgs.release(packRelease(release)));
     expect('incrby a string create new=2', 'incrby a string update new=3');
   });
@@ -150,12 +150,12 @@ describe('The events of a change feed', () => {
     group.do('SET a 5 PX 1');
     group.create('s VALUES BOTH');
     group.nowMs += 1;
-    const loan = group.run(...twoPhaseArgs.hold(holdOf([transaction('EXISTS a')]))) as number;
-    const { rounds } = group.machine;
-    rounds.workbench.begin([rounds.try(rounds.loans[0]!, 0).contents], group.nowMs);
-    rounds.workbench.run(transaction('INCR a'), [{ db: 0, name: toBuffer('a') }]);
-    const contents = rounds.workbench.changesBy(() => 1)!.get(1)!;
-    group.run(...twoPhaseArgs.release(packRelease({ loan, parts: [], contents })));
+    const lock = group.run(...twoPhaseArgs.hold(holdOf([transaction('EXISTS a')]))) as number;
+    const { twoPhase } = group.machine;
+    twoPhase.workbench.begin([twoPhase.dryRun(twoPhase.locks[0]!, 0).contents], group.nowMs);
+    twoPhase.workbench.run(transaction('INCR a'), [{ db: 0, name: toBuffer('a') }]);
+    const contents = twoPhase.workbench.changesBy(() => 1)!.get(1)!;
+    group.run(...twoPhaseArgs.release(packRelease({ lock, parts: [], contents })));
     expect('expired a string delete old=5', 'incrby a string create new=1');
   });
 
@@ -230,5 +230,5 @@ describe('The events of a change feed', () => {
 });
 
 function holdOf(parts: Buffer[]) {
-  return { round: 'r', crossingGroup: 1, slots: [keySlot(toBuffer('a'))], parts };
+  return { batchId: 'r', coordinator: 1, slots: [keySlot(toBuffer('a'))], parts };
 }

@@ -21,7 +21,7 @@ import {
 
 /** Keys with the same tag are in the same slot. */
 export const tags = ['a', 'b', 'c', 'd', 'e', 'f'];
-/** The last one is undivided. */
+/** The last one is a single-shard database. */
 export const databases = [0, 1, 18];
 /** Of all keys that the tests use. */
 export const usedSlots = [

@@ -4,12 +4,11 @@ import assert from 'node:assert/strict';
 import { isErrorReply, packedReply, type Reply, unpackReply } from '../../../resp/index.js';
 import {
   type CatalogEntry,
-  packRelease,
   packSearchRequest,
   readQueryAnswer,
   type SearchRequest,
-  twoPhaseArgs,
 } from '../../../sqlite-sm/index.js';
+import { packRelease, twoPhaseArgs } from '../../../sqlite-sm/internal.js';
 import {
   type Argument,
   encodeBatch,
@@ -102,7 +101,7 @@ export function catalogOf({ machine }: EngineHarness): CatalogEntry[] {
 /** Prepares a two-phase commit. The result commits it. */
 export function prepare(harness: EngineHarness, slots: number[], command: Argument[]): () => void {
   const parts = [encodeTransactionRecord([encodeBatch([command])])];
-  const loan = harness.run(...twoPhaseArgs.hold({ round: 'r', crossingGroup: 1, slots, parts }));
-  assert(typeof loan === 'number' && loan > 0);
-  return () => void harness.run(...twoPhaseArgs.release(packRelease({ loan, parts: [0] })));
+  const lock = harness.run(...twoPhaseArgs.hold({ batchId: 'r', coordinator: 1, slots, parts }));
+  assert(typeof lock === 'number' && lock > 0);
+  return () => void harness.run(...twoPhaseArgs.release(packRelease({ lock, parts: [0] })));
 }

@@ -14,14 +14,13 @@ import {
   keySlot,
   LargeValue,
   PayloadComparer,
-  packRelease,
   raiseVersionArgs,
   readRdbFile,
   SnapshotRecords,
   SqliteDisk,
   sealPayload,
-  twoPhaseArgs,
 } from '../../../sqlite-sm/index.js';
+import { packRelease, twoPhaseArgs } from '../../../sqlite-sm/internal.js';
 import { Sqlite } from '../../../sqlite-sm/storage/driver.js';
 import { elementTableOf } from '../../../sqlite-sm/storage/element-schema.js';
 import type { TypeDefinition } from '../../../sqlite-sm/types/definition.js';
@@ -237,19 +236,19 @@ function testTransfers(samples: TypeSamples): void {
       fill();
       const hold = (harness: MachineHarness, commands: Argument[][]) => {
         const parts = [encodeTransactionRecord([encodeBatch(commands)])];
-        harness.run(...twoPhaseArgs.hold({ round: 'r', crossingGroup: 1, slots: [slot], parts }));
-        return harness.machine.rounds.loans[0]!;
+        harness.run(...twoPhaseArgs.hold({ batchId: 'r', coordinator: 1, slots: [slot], parts }));
+        return harness.machine.twoPhase.locks[0]!;
       };
       for (const [name, payload] of dumps()) {
         const locks = [hold(source, [['EXISTS', name]]), hold(target, [['EXISTS', '{a}new']])];
-        const { workbench: scratch } = source.machine.rounds;
-        scratch.begin([source.machine.rounds.try(locks[0]!, 0).contents], source.nowMs);
+        const { workbench: scratch } = source.machine.twoPhase;
+        scratch.begin([source.machine.twoPhase.dryRun(locks[0]!, 0).contents], source.nowMs);
         const keys = [name, '{a}new'].map((each) => ({ db: 0, name: Buffer.from(each) }));
         scratch.run(encodeTransactionRecord([encodeBatch([['RENAME', name, '{a}new']])]), keys);
         const changes = scratch.changesBy((key) => Number(String(key.name) !== name))!;
         scratch.end();
         for (const [at, harness] of [source, target].entries()) {
-          const release = { loan: locks[at]!.number, parts: [], contents: changes.get(at)! };
+          const release = { lock: locks[at]!.number, parts: [], contents: changes.get(at)! };
           assert.equal(harness.run(...twoPhaseArgs.release(packRelease(release))), 1);
         }
         assert.equal(source.run('EXISTS', name), 0);
@@ -289,10 +288,10 @@ function testTransfers(samples: TypeSamples): void {
       if (applyVersion === 1) return;
       assert(!canStoreKeys(applyVersion - 1, keys));
       const parts = [encodeTransactionRecord([encodeBatch([['EXISTS', large]])])];
-      source.run(...twoPhaseArgs.hold({ round: 'r', crossingGroup: 1, slots: [slot], parts }));
-      const { rounds } = source.machine;
+      source.run(...twoPhaseArgs.hold({ batchId: 'r', coordinator: 1, slots: [slot], parts }));
+      const { twoPhase } = source.machine;
       // Every coordinator knows the types that are no modules.
-      const [outcome] = rounds.try(rounds.loans[0]!, 0, applyVersion - 1).outcomes;
+      const [outcome] = twoPhase.dryRun(twoPhase.locks[0]!, 0, applyVersion - 1).outcomes;
       assert.equal(outcome!.kind, module === undefined ? 'ran' : 'refused');
       const older = new MachineHarness();
       older.run(...raiseVersionArgs(applyVersion - 1));

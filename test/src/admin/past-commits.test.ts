@@ -6,14 +6,12 @@ import {
   commandByteLength,
   encodeCommand,
   encodeTransaction,
-  packRelease,
-  readSnapshotCommits,
   type SlotRange,
   slotOf,
   takeSlotsArgs,
-  twoPhaseArgs,
   writeKind,
 } from '../../../sqlite-sm/index.js';
+import { packRelease, readSnapshotCommits, twoPhaseArgs } from '../../../sqlite-sm/internal.js';
 import { warningsOf, writeGroup, writeGroups } from '../../../src/admin/past-groups.js';
 import type { Bound } from '../../../src/admin/past-state.js';
 import type { OpenSource } from '../../../src/admin/source.js';
@@ -59,9 +57,9 @@ class Group {
     encodeCommand(command, 0, writeKind, 0, args);
     const room = Buffer.alloc(1000);
     const part = room.subarray(0, encodeTransaction(room, 0, [], 1, command));
-    const hold = { round: `${second}`, crossingGroup: 2, slots: [this.slot], parts: [part] };
+    const hold = { batchId: `${second}`, coordinator: 2, slots: [this.slot], parts: [part] };
     const lock = this.run(second, ...twoPhaseArgs.hold(hold)) as number;
-    return { group: this.number, loan: lock, release: packRelease({ loan: lock, parts: [0] }) };
+    return { group: this.number, lock, release: packRelease({ lock, parts: [0] }) };
   }
 
   source(lastIndex = this.entries.length): OpenSource {
@@ -80,12 +78,12 @@ class Group {
 function transfer(): Group[] {
   const groups = [new Group(2, 'a'), new Group(5, 'b'), new Group(9, 'c')];
   const unacknowledged = groups.map((group, at) => group.hold(1 + at, [-10, 7, 3][at]!));
-  const none = { paid: [], debts: [], commands: [], scripts: [] };
-  groups[0]!.run(4, ...twoPhaseArgs.decide({ ...none, debts: unacknowledged }));
+  const none = { acknowledged: [], unacknowledged: [], commands: [], scripts: [] };
+  groups[0]!.run(4, ...twoPhaseArgs.decide({ ...none, unacknowledged }));
   for (const [at, group] of groups.entries()) {
     group.run(5 + at, ...twoPhaseArgs.release(unacknowledged[at]!.release));
   }
-  groups[0]!.run(8, ...twoPhaseArgs.decide({ ...none, paid: unacknowledged }));
+  groups[0]!.run(8, ...twoPhaseArgs.decide({ ...none, acknowledged: unacknowledged }));
   return groups;
 }
 
@@ -107,7 +105,7 @@ describe('A restored transaction over several groups', () => {
   async function restore(sources: OpenSource[], bound: Bound = { kind: 'all' }) {
     const restored = await writeGroups(sources, bound, makeDirectory(), unheard);
     const balances = restored.map(({ files }, at) => {
-      const { loans: locks, debts: unacknowledged } = readSnapshotCommits(files);
+      const { locks, unacknowledged } = readSnapshotCommits(files);
       assert.deepEqual([locks, unacknowledged], [[], []]);
       const machine = openMachine(makeDirectory(), { restoreFrom: () => files });
       const get = [Buffer.from('GET'), Buffer.from(groups[at]!.key)];

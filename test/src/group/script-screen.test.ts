@@ -4,10 +4,10 @@ import {
   decodeCommand,
   raiseVersionArgs,
   recordBudgetApplyVersion,
-  roundsApplyVersion,
 } from '../../../sqlite-sm/index.js';
 import { GroupVersion } from '../../../src/group/group-version.js';
 import { passesDryRun } from '../../../src/group/script-screen.js';
+import { twoPhaseApplyVersion } from '../../sqlite-sm/apply-versions.js';
 import { encodeBatch, useMachine } from '../../sqlite-sm/machine-fixture.js';
 
 describe('A transaction of scripts at the leader of a group with an old apply version', () => {
@@ -18,14 +18,14 @@ describe('A transaction of scripts at the leader of a group with an old apply ve
 
   beforeEach(() => {
     recordLimits.steps = steps / 100;
-    harness().run(...raiseVersionArgs(roundsApplyVersion));
+    harness().run(...raiseVersionArgs(twoPhaseApplyVersion));
   });
   afterEach(() => {
     recordLimits.steps = steps;
   });
 
   /** `known`: the version that the other member knows. Returns what the leader does. */
-  function submit(commands: string[][], known: number | undefined = roundsApplyVersion): string {
+  function submit(commands: string[][], known: number | undefined = twoPhaseApplyVersion): string {
     const { machine } = harness();
     const batchBuffer = Buffer.alloc(100);
     const voters = [{ replicaId: 'other', host: 'h', port: 1, attributes: {} }];

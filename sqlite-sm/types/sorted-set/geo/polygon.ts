@@ -37,14 +37,14 @@ export function boundingBoxOf(vertices: readonly Point[]): Edges {
 
 /** The even-odd rule, with a ray to the east. */
 export function isInPolygon(vertices: readonly Point[], { longitude, latitude }: Point): boolean {
-  let crossings = 0;
+  let intersections = 0;
   let from = vertices.at(-1)!;
   for (const to of vertices) {
     if (from.latitude > latitude !== to.latitude > latitude) {
       const share = (latitude - to.latitude) / (from.latitude - to.latitude);
-      if (longitude < to.longitude + share * (from.longitude - to.longitude)) crossings++;
+      if (longitude < to.longitude + share * (from.longitude - to.longitude)) intersections++;
     }
     from = to;
   }
-  return crossings % 2 === 1;
+  return intersections % 2 === 1;
 }

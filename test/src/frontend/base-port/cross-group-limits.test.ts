@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { recordLimits } from '../../../../sqlite-sm/base/budget.js';
-import { raiseVersionArgs, roundsApplyVersion } from '../../../../sqlite-sm/index.js';
+import { raiseVersionArgs } from '../../../../sqlite-sm/index.js';
 import { decisionLimits } from '../../../../src/group/two-phase-commit/decision-size.js';
+import { twoPhaseApplyVersion } from '../../../sqlite-sm/apply-versions.js';
 import { removeDirectories } from '../../../sqlite-sm/machine-fixture.js';
 import { type PlainClient, ScriptedProxy } from './scripted-groups.js';
 
@@ -14,7 +15,7 @@ describe('The limits of scripts over two groups', () => {
 
   beforeEach(() => {
     proxy = new ScriptedProxy([0, 8191], [8192, 16383]);
-    for (const { harness } of proxy.groups) harness.run(...raiseVersionArgs(roundsApplyVersion));
+    for (const { harness } of proxy.groups) harness.run(...raiseVersionArgs(twoPhaseApplyVersion));
     client = proxy.client();
   });
   afterEach(() => {
@@ -59,7 +60,10 @@ describe('The limits of scripts over two groups', () => {
     assert.equal(other.take(), '$-1');
     assert.equal(client.ask('EXISTS a', 'STRLEN d'), ':0 :100');
     for (const { harness } of proxy.groups) {
-      assert.deepEqual([harness.machine.twoPhase.loans, harness.machine.twoPhase.debts], [[], []]);
+      assert.deepEqual(
+        [harness.machine.twoPhase.locks, harness.machine.twoPhase.unacknowledged],
+        [[], []],
+      );
     }
   });
 

@@ -1,9 +1,6 @@
 import assert from 'node:assert/strict';
-import {
-  applyVersionMax,
-  raiseVersionArgs,
-  roundsApplyVersion,
-} from '../../../../sqlite-sm/index.js';
+import { applyVersionMax, raiseVersionArgs } from '../../../../sqlite-sm/index.js';
+import { twoPhaseApplyVersion } from '../../../sqlite-sm/apply-versions.js';
 import { removeDirectories } from '../../../sqlite-sm/machine-fixture.js';
 import { type PlainClient, ScriptedProxy } from './scripted-groups.js';
 
@@ -99,7 +96,7 @@ describe('Results of commands over two groups', () => {
 
     it('notices a consumer group at an earlier apply version', () => {
       proxy.close();
-      start(roundsApplyVersion);
+      start(twoPhaseApplyVersion);
       assert.equal(execAfter(readGroup), '*-1');
     });
   });

@@ -1,13 +1,8 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { recordLimits } from '../../../../sqlite-sm/base/budget.js';
-import {
-  keyEventsOf,
-  keySlot,
-  roundsApplyVersion,
-  slotCount,
-  slotMoveArgs,
-} from '../../../../sqlite-sm/index.js';
+import { keyEventsOf, keySlot, slotCount, slotMoveArgs } from '../../../../sqlite-sm/index.js';
+import { twoPhaseApplyVersion } from '../../../sqlite-sm/apply-versions.js';
 import { removeDirectories, SeededRandom } from '../../../sqlite-sm/machine-fixture.js';
 import { randomHashCommand } from '../../../sqlite-sm/types/hash-commands.js';
 import { randomListCommand } from '../../../sqlite-sm/types/list-commands.js';
@@ -34,13 +29,16 @@ describe('Commands over two groups', () => {
   const transfer = ['MULTI', 'DECR a', 'INCR b', 'EXEC'];
   const slotOfName = (name: string) => keySlot(Buffer.from(name));
   const queued = '+OK +QUEUED +QUEUED';
-  const rounds = () => proxy.groups[0]!.leader!.twoPhase!.decidedCount;
-  const locksOf = (at: number) => proxy.groups[at]!.harness.machine.twoPhase.loans;
+  const batchCount = () => proxy.groups[0]!.leader!.twoPhase!.decidedCount;
+  const locksOf = (at: number) => proxy.groups[at]!.harness.machine.twoPhase.locks;
 
   function assertNothingOpen(): void {
     proxy.world.run(1000);
     for (const { harness } of proxy.groups) {
-      assert.deepEqual([harness.machine.twoPhase.loans, harness.machine.twoPhase.debts], [[], []]);
+      assert.deepEqual(
+        [harness.machine.twoPhase.locks, harness.machine.twoPhase.unacknowledged],
+        [[], []],
+      );
     }
   }
 
@@ -64,7 +62,7 @@ describe('Commands over two groups', () => {
 
   it('commits all clients that wait in one batch, with the same keys too', () => {
     const clients = Array.from({ length: 50 }, () => proxy.client());
-    const before = rounds();
+    const before = batchCount();
     for (const each of clients) each.send(...transfer);
     proxy.world.run(100);
     const expected = clients.map((_, at) => `${queued} *2 :${9 - at} :${11 + at}`);
@@ -72,35 +70,35 @@ describe('Commands over two groups', () => {
       clients.map((each) => each.take()),
       expected,
     );
-    assert.equal(rounds() - before, 1);
+    assert.equal(batchCount() - before, 1);
   });
 
   it('commits the pipeline of a client in one batch, and keeps its order with other commands', () => {
-    const before = rounds();
+    const before = batchCount();
     const replies = client.ask('MSET a 1 b 1', ...transfer, 'DEL a d', 'INCR a', 'MSET b 7 d 7');
     assert.equal(replies, `+OK ${queued} *2 :0 :2 :1 :1 +OK`);
-    assert.equal(rounds() - before, 2);
+    assert.equal(batchCount() - before, 2);
     assert.equal(client.ask('SET a 5', 'MGET a b', 'SET b 6'), '+OK *2 $1 5 $1 7 +OK');
   });
 
   it('needs no two-phase commit for keys of one group, nor for reads of keys that do not change', () => {
-    const before = rounds();
+    const before = batchCount();
     assert.equal(client.ask('MULTI', 'SET b 1', 'RENAME b c', 'EXEC'), `${queued} *2 +OK +OK`);
     assert.equal(client.ask('MGET a c', 'EXISTS a b c'), '*2 $2 10 $1 1 :2');
     assert.equal(client.ask('MULTI', 'GET a', 'STRLEN c', 'EXEC'), `${queued} *2 $2 10 :1`);
-    assert.equal(rounds(), before);
+    assert.equal(batchCount(), before);
   });
 
   it('reads in a two-phase commit when the keys change all the time', () => {
     const writer = proxy.client();
-    const before = proxy.crossingCounts.committed;
+    const before = proxy.crossGroupCounts.committed;
     client.send('MGET a b');
     for (let ms = 0; ms < 100; ms += 1) {
       writer.send('SET a 10');
       proxy.world.run(1);
     }
     assert.equal(client.take(), '*2 $2 10 $2 10');
-    assert.equal(proxy.crossingCounts.committed - before, 1);
+    assert.equal(proxy.crossGroupCounts.committed - before, 1);
   });
 
   it('has reads and writes of a held slot wait, and serves the other slots', () => {
@@ -214,9 +212,9 @@ describe('Commands over two groups', () => {
 
   it('splits a command with more keys than a batch takes, and refuses such a transaction', () => {
     const names = Array.from({ length: 100_001 }, (_, at) => `k${at}`);
-    const before = rounds();
+    const before = batchCount();
     assert.equal(client.askWords(['DEL', 'a', 'b', ...names]), ':2');
-    assert.equal(rounds(), before);
+    assert.equal(batchCount(), before);
     const replies = client.askWords(['MULTI'], ['DEL', ...names], ['EXEC']);
     assert.match(replies, /-ERR A command or transaction over several groups can have up to/);
   });
@@ -348,14 +346,14 @@ describe('Commands over two groups', () => {
     const { twoPhase: crossGroup } = proxy.groups[0]!.harness.machine;
     assertNothingOpen();
     client.send(...transfer);
-    proxy.world.run(100, () => crossGroup.debts.length > 0);
+    proxy.world.run(100, () => crossGroup.unacknowledged.length > 0);
     proxy.groups[1]!.leader!.abdicate();
     proxy.groups[1]!.replicas[0]!.port.onLeadershipChange();
     proxy.world.run(1000);
-    assert.equal(crossGroup.debts.length, 1);
+    assert.equal(crossGroup.unacknowledged.length, 1);
     removeFromMap(2);
     proxy.world.run(1000);
-    assert.deepEqual(crossGroup.debts, []);
+    assert.deepEqual(crossGroup.unacknowledged, []);
   });
 
   it('releases a lock for a coordinator that is removed, and not for one that is only unknown', () => {
@@ -439,11 +437,11 @@ describe('Commands over two groups', () => {
   });
 
   it('uses two-phase commit once the last member of a group supports it', () => {
-    proxy.groups[1]!.knownVersion = roundsApplyVersion - 1;
+    proxy.groups[1]!.knownVersion = twoPhaseApplyVersion - 1;
     assert.match(client.ask('RENAME a c'), /^-CROSSSLOT /);
     assert.equal(client.ask('MSET a 1 b 2', 'MGET a b'), '+OK *2 $1 1 $1 2');
     assertNothingOpen();
-    proxy.groups[1]!.knownVersion = roundsApplyVersion;
+    proxy.groups[1]!.knownVersion = twoPhaseApplyVersion;
     assert.equal(client.ask('RENAME a c'), '+OK');
   });
 
@@ -470,7 +468,7 @@ describe('Commands over two groups', () => {
       assert.equal(client.askWords(...transaction), expected, JSON.stringify(transaction));
     }
     assert.equal(client.ask('DEBUG DIGEST'), same.ask('DEBUG DIGEST'));
-    assert(proxy.crossingCounts.committed > 500);
+    assert(proxy.crossGroupCounts.committed > 500);
     whole.close();
   });
 });

@@ -1,12 +1,7 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
-import {
-  applyVersionMax,
-  keySlot,
-  packRelease,
-  raiseVersionArgs,
-  twoPhaseArgs,
-} from '../../../../sqlite-sm/index.js';
+import { applyVersionMax, keySlot, raiseVersionArgs } from '../../../../sqlite-sm/index.js';
+import { packRelease, twoPhaseArgs } from '../../../../sqlite-sm/internal.js';
 import { ReadBatcher } from '../../../../src/frontend/read-batcher.js';
 import { removeDirectories } from '../../../sqlite-sm/machine-fixture.js';
 import { type PlainClient, type ScriptedGroup, ScriptedProxy } from './scripted-groups.js';
@@ -37,10 +32,10 @@ describe('A base port with the leader in its process', () => {
   /** Returns the function that unlocks the slot. */
   function lock(name: string): () => void {
     const slots = [keySlot(Buffer.from(name))];
-    const hold = twoPhaseArgs.hold({ round: 'r', crossingGroup: 1, slots, parts: [] });
+    const hold = twoPhaseArgs.hold({ batchId: 'r', coordinator: 1, slots, parts: [] });
     const slotLock = group.harness.run(...hold) as number;
     return () =>
-      group.harness.run(...twoPhaseArgs.release(packRelease({ loan: slotLock, parts: [] })));
+      group.harness.run(...twoPhaseArgs.release(packRelease({ lock: slotLock, parts: [] })));
   }
 
   for (const fate of ['kept', 'lost'] as const) {

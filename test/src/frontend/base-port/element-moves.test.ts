@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { keyEventsOf, raiseVersionArgs, roundsApplyVersion } from '../../../../sqlite-sm/index.js';
+import { keyEventsOf, raiseVersionArgs } from '../../../../sqlite-sm/index.js';
+import { twoPhaseApplyVersion } from '../../../sqlite-sm/apply-versions.js';
 import { removeDirectories, SeededRandom } from '../../../sqlite-sm/machine-fixture.js';
 import { type PlainClient, ScriptedProxy } from './scripted-groups.js';
 
@@ -10,7 +11,7 @@ describe('Element moves over two groups', () => {
 
   beforeEach(() => {
     proxy = new ScriptedProxy([0, 8191], [8192, 16383]);
-    for (const { harness } of proxy.groups) harness.run(...raiseVersionArgs(roundsApplyVersion));
+    for (const { harness } of proxy.groups) harness.run(...raiseVersionArgs(twoPhaseApplyVersion));
     client = proxy.client();
   });
   afterEach(() => {
@@ -133,7 +134,7 @@ describe('Element moves over two groups', () => {
   });
 
   it('copy their keys while a member of a group is of release 0.5.0', () => {
-    proxy.groups[1]!.knownVersion = roundsApplyVersion;
+    proxy.groups[1]!.knownVersion = twoPhaseApplyVersion;
     client.ask('RPUSH b 1 2 3');
     client.send('RPOPLPUSH b a', 'RPOPLPUSH b a');
     proxy.world.run(300);
@@ -141,7 +142,7 @@ describe('Element moves over two groups', () => {
     // Only the first batch is in vain.
     assert.equal(batches(), 3);
     assert.equal(client.ask('LRANGE a 0 -1'), '*2 $1 2 $1 3');
-    assert.equal(harnessOf('a').machine.applyVersion, roundsApplyVersion);
+    assert.equal(harnessOf('a').machine.applyVersion, twoPhaseApplyVersion);
     fillLong('list', 'c');
     assert.match(client.ask('RPOPLPUSH c a'), /^-ERR The keys of this command/);
     proxy.groups[1]!.knownVersion += 1;

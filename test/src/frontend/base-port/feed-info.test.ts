@@ -17,12 +17,12 @@ describe('HOLT FEED INFO', () => {
     proxy.world.run(1000);
     const { twoPhase } = proxy.groups[1]!.harness.machine;
     writer.send('MSET a 1 b 1');
-    for (let ms = 0; twoPhase.loans.length === 0; proxy.world.run(1)) assert(++ms < 1000);
+    for (let ms = 0; twoPhase.locks.length === 0; proxy.world.run(1)) assert(++ms < 1000);
     const coordinator = proxy.groups[0]!.leader!;
     coordinator.isStalled = true;
     reader.send('HOLT FEED INFO changes');
     proxy.world.run(100);
-    assert.equal(twoPhase.loans.length, 1);
+    assert.equal(twoPhase.locks.length, 1);
     coordinator.goOn();
     proxy.world.run(1000);
     assert.match(reader.take(), / backlog :2 /);

@@ -2,7 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { keySlot, roundsApplyVersion, slotMoveArgs } from '../../../../sqlite-sm/index.js';
+import { keySlot, slotMoveArgs } from '../../../../sqlite-sm/index.js';
+import { twoPhaseApplyVersion } from '../../../sqlite-sm/apply-versions.js';
 import { removeDirectories } from '../../../sqlite-sm/machine-fixture.js';
 import { type PlainClient, ScriptedProxy } from './scripted-groups.js';
 
@@ -98,7 +99,7 @@ describe('A transaction with commands about all groups', () => {
   });
 
   it('is refused while a group has a member of release 0.5.0', () => {
-    proxy.groups[1]!.knownVersion = roundsApplyVersion;
+    proxy.groups[1]!.knownVersion = twoPhaseApplyVersion;
     assert.match(exec('DEL b', 'DBSIZE'), /^-CROSSSLOT Until all servers have release 0\.6\.0/);
     assert.equal(client.ask('DBSIZE'), ':3');
   });
@@ -117,7 +118,7 @@ describe('A transaction with commands about all groups', () => {
     const { harness } = proxy.groups[1]!;
     const move = harness.run(...slotMoveArgs.begin(1, [[7, 7]])) as number;
     client.send('MULTI', 'FLUSHDB', 'EXEC');
-    assert(proxy.world.run(200, () => harness.machine.twoPhase.loans.length > 0));
+    assert(proxy.world.run(200, () => harness.machine.twoPhase.locks.length > 0));
     assert.equal(harness.run(...slotMoveArgs.finish(move, 0, 0, 0)), 0);
     assert(!harness.machine.ownsSlot(7));
   });

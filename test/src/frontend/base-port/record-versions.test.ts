@@ -1,11 +1,7 @@
 import assert from 'node:assert/strict';
-import {
-  commandByteLength,
-  encodeCommand,
-  undividedApplyVersion,
-  writeKind,
-} from '../../../../sqlite-sm/index.js';
+import { commandByteLength, encodeCommand, writeKind } from '../../../../sqlite-sm/index.js';
 import { decodeOwn, versionOf } from '../../../../src/link/records.js';
+import { singleShardApplyVersion } from '../../../sqlite-sm/apply-versions.js';
 
 function versionOfWrite(text: string): number {
   const args = text.split(' ').map((word) => Buffer.from(word));
@@ -16,8 +12,8 @@ function versionOfWrite(text: string): number {
 
 describe('The apply version that a record needs', () => {
   it('is that of single-shard databases when MOVE or COPY names one', () => {
-    assert.equal(versionOfWrite('MOVE k 17'), undividedApplyVersion);
-    assert.equal(versionOfWrite('COPY k other DB 17'), undividedApplyVersion);
-    assert(versionOfWrite('MOVE k 1') < undividedApplyVersion);
+    assert.equal(versionOfWrite('MOVE k 17'), singleShardApplyVersion);
+    assert.equal(versionOfWrite('COPY k other DB 17'), singleShardApplyVersion);
+    assert(versionOfWrite('MOVE k 1') < singleShardApplyVersion);
   });
 });

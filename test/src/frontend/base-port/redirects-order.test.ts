@@ -37,7 +37,7 @@ describe('Commands that a group has sent back', () => {
         kind: 'here',
         slot: slots.length > 1 ? crossGroupSlot : slots[0],
       }),
-      crossGroup: { reserve: () => ways.push('round'), buffer: Buffer.alloc(100) },
+      crossGroup: { reserve: () => ways.push('two-phase'), buffer: Buffer.alloc(100) },
       settings: { electionHoldMs: 1000 },
       monotonicMs: () => 0,
     } as unknown as RedirectsOptions);
@@ -48,6 +48,6 @@ describe('Commands that a group has sent back', () => {
     assert.deepEqual(ways, ['link']);
     isAnswered = true;
     redirects.tick();
-    assert.deepEqual(ways, ['link', 'round']);
+    assert.deepEqual(ways, ['link', 'two-phase']);
   });
 });

@@ -1,7 +1,8 @@
 // A proxy whose map of the slots is not what the groups have agreed on.
 
 import assert from 'node:assert/strict';
-import { keySlot, roundsApplyVersion, type SlotRange } from '../../../../sqlite-sm/index.js';
+import { keySlot, type SlotRange } from '../../../../sqlite-sm/index.js';
+import { twoPhaseApplyVersion } from '../../../sqlite-sm/apply-versions.js';
 import { removeDirectories } from '../../../sqlite-sm/machine-fixture.js';
 import { type PlainClient, ScriptedProxy } from './scripted-groups.js';
 
@@ -30,7 +31,7 @@ describe('A proxy that asks a group for a slot of another one', () => {
   }
 
   function withoutTwoPhase(): void {
-    for (const group of proxy.groups) group.knownVersion = roundsApplyVersion - 1;
+    for (const group of proxy.groups) group.knownVersion = twoPhaseApplyVersion - 1;
   }
 
   function mapB(): void {

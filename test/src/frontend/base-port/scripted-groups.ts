@@ -609,7 +609,7 @@ export class ScriptedProxy {
     return told;
   }
 
-  get crossingCounts() {
+  get crossGroupCounts() {
     return this.#gate.links.crossGroup.counts;
   }
 

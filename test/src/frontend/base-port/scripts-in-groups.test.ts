@@ -2,7 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { raiseVersionArgs, roundsApplyVersion } from '../../../../sqlite-sm/index.js';
+import { raiseVersionArgs } from '../../../../sqlite-sm/index.js';
+import { twoPhaseApplyVersion } from '../../../sqlite-sm/apply-versions.js';
 import { removeDirectories } from '../../../sqlite-sm/machine-fixture.js';
 import { type PlainClient, ScriptedProxy } from './scripted-groups.js';
 
@@ -151,7 +152,7 @@ describe('Three groups behind a base port', () => {
   });
 
   it('keep their old results below apply version 7', () => {
-    start((harness) => harness.run(...raiseVersionArgs(roundsApplyVersion)));
+    start((harness) => harness.run(...raiseVersionArgs(twoPhaseApplyVersion)));
     assert.equal(client.askWords(['EVAL', calling('dbsize'), '0']), ':1');
     assert.equal(client.ask('SORT l GET #'), '-ERR GET option of SORT denied in Cluster mode.');
     assert.equal(proxy.groups[2]!.harness.machine.scriptCounts.count, 0);

@@ -1,7 +1,7 @@
 // Databases from 16 on belong to one group each, so commands there take any keys together.
 
 import assert from 'node:assert/strict';
-import { undividedApplyVersion } from '../../../../sqlite-sm/index.js';
+import { singleShardApplyVersion } from '../../../sqlite-sm/apply-versions.js';
 import { removeDirectories } from '../../../sqlite-sm/machine-fixture.js';
 import { type PlainClient, ScriptedProxy } from './scripted-groups.js';
 
@@ -74,13 +74,13 @@ describe('A single-shard database before two groups', () => {
 
   it('is refused while a server of the group does not know it', () => {
     const other = proxy.client();
-    proxy.groups[1]!.knownVersion = undividedApplyVersion - 1;
+    proxy.groups[1]!.knownVersion = singleShardApplyVersion - 1;
     const reply = /^-ERR unknown command or database: not all servers of the group know it$/;
     for (const line of ['SET a 1', 'GET a', 'DBSIZE', 'WATCH a'])
       assert.match(client.ask(line), reply);
     assert.match(client.ask('MULTI', 'SET a 1', 'EXEC'), /-ERR unknown command or database/);
     assert.equal(other.ask('SET a 1', 'SELECT 18', 'SET a 1'), '+OK +OK +OK');
-    proxy.groups[1]!.knownVersion = undividedApplyVersion;
+    proxy.groups[1]!.knownVersion = singleShardApplyVersion;
     assert.equal(client.ask('SET a 1'), '+OK');
   });
 

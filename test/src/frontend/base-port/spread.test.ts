@@ -1,7 +1,7 @@
 // Commands over several groups, as a plain client sees them.
 
 import assert from 'node:assert/strict';
-import { roundsApplyVersion } from '../../../../sqlite-sm/index.js';
+import { twoPhaseApplyVersion } from '../../../sqlite-sm/apply-versions.js';
 import { removeDirectories } from '../../../sqlite-sm/machine-fixture.js';
 import { type PlainClient, ScriptedProxy } from './scripted-groups.js';
 
@@ -170,7 +170,7 @@ describe('A proxy before two groups', () => {
   });
 
   function withoutTwoPhase(): void {
-    for (const group of proxy.groups) group.knownVersion = roundsApplyVersion - 1;
+    for (const group of proxy.groups) group.knownVersion = twoPhaseApplyVersion - 1;
   }
 
   it('says CROSSSLOT without two-phase commit where a command cannot be split, and in transactions', () => {

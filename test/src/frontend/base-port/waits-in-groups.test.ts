@@ -1,7 +1,7 @@
 // Blocking commands, and reads of streams, whose keys are in several groups.
 
 import assert from 'node:assert/strict';
-import { roundsApplyVersion } from '../../../../sqlite-sm/index.js';
+import { twoPhaseApplyVersion } from '../../../sqlite-sm/apply-versions.js';
 import { removeDirectories } from '../../../sqlite-sm/machine-fixture.js';
 import { type PlainClient, ScriptedProxy } from './scripted-groups.js';
 
@@ -60,7 +60,7 @@ describe('A client that waits for keys of two groups', () => {
     const pops = [1, 2, 3].map(() => client.ask('BLPOP c a b d 0'));
     assert.deepEqual(pops, [popped('a', '1'), popped('b', '2'), popped('d', '3')]);
     assert.equal(client.ask('BLPOP c a b d 0.01'), '*-1');
-    assert.equal(proxy.crossingCounts.committed, 0);
+    assert.equal(proxy.crossGroupCounts.committed, 0);
   });
 
   for (const [command, push, reply] of [
@@ -179,7 +179,7 @@ describe('A client that waits for keys of two groups', () => {
     assertSilent();
     other.ask('RPUSH c 1');
     assert.equal(client.take(), popped('c', '1'));
-    assert.equal(proxy.crossingCounts.committed, 0);
+    assert.equal(proxy.crossGroupCounts.committed, 0);
   });
 
   it('needs no two-phase commit when its command finds that a key has moved', () => {
@@ -193,11 +193,11 @@ describe('A client that waits for keys of two groups', () => {
     };
     client.send('BLPOP b c 0');
     assert.equal(answerIn(1000), popped('b', '1'));
-    assert.equal(proxy.crossingCounts.committed, 0);
+    assert.equal(proxy.crossGroupCounts.committed, 0);
   });
 
   it('pops while a group does not support two-phase commit', () => {
-    proxy.groups[1]!.knownVersion = roundsApplyVersion - 1;
+    proxy.groups[1]!.knownVersion = twoPhaseApplyVersion - 1;
     assert.equal(client.ask('BLPOP a b 0.01'), '*-1');
     client.ask('BLPOP a b 0');
     assert.equal(other.ask('MSET c 1 d 1', 'RPUSH a 1'), '+OK :1');
@@ -218,7 +218,7 @@ describe('A client that waits for keys of two groups', () => {
       assert.equal(client.ask('XREAD COUNT 1 STREAMS a c b 1-1 0 0'), both);
       assert.equal(client.ask('XREAD BLOCK 10 STREAMS a b 3 3'), '*-1');
       assert.match(client.ask('XREAD STREAMS a b 0 wrong'), /^-ERR Invalid stream ID/);
-      assert.equal(proxy.crossingCounts.committed, 0);
+      assert.equal(proxy.crossGroupCounts.committed, 0);
     });
 
     it('shares their entries with the other consumers', () => {

@@ -77,7 +77,7 @@ describe('Fetching ahead of apply', () => {
 
   const transaction = encodeTransactionRecord([command('APPEND a 1'), command('HSET h g 1')]);
   const slots = ['a', 'h'].map((name) => keySlot(Buffer.from(name)));
-  const hold = twoPhaseArgs.hold({ round: 'r', crossingGroup: 1, slots, parts: [transaction] });
+  const hold = twoPhaseArgs.hold({ batchId: 'r', coordinator: 1, slots, parts: [transaction] });
   for (const [what, payload, count] of [
     ['SET with GET', command('SET a 1 EX 5 get'), 1],
     ['SET with a comparison', command('SET a 1 IFEQ x'), 1],

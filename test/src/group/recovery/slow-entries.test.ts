@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict';
-import {
-  applyVersionMax,
-  raiseVersionArgs,
-  roundsApplyVersion,
-} from '../../../../sqlite-sm/index.js';
+import { applyVersionMax, raiseVersionArgs } from '../../../../sqlite-sm/index.js';
 import { SlowEntries } from '../../../../src/group/recovery/slow-entries.js';
-import { redis88FixesApplyVersion } from '../../../sqlite-sm/apply-versions.js';
+import {
+  redis88FixesApplyVersion,
+  twoPhaseApplyVersion,
+} from '../../../sqlite-sm/apply-versions.js';
 import {
   encodeBatch,
   encodeTransactionRecord,
@@ -40,7 +39,7 @@ describe('An entry that takes long', () => {
   }
 
   it('is logged with its progress, and with the way to skip an old transaction', () => {
-    harness().run(...raiseVersionArgs(roundsApplyVersion));
+    harness().run(...raiseVersionArgs(twoPhaseApplyVersion));
     const payload = Buffer.concat([encodeTransactionRecord(increments(100)), ...increments(1)]);
     const { lines, wouldWait } = apply(payload);
     const { text, ...fields } = lines[0]!;
@@ -51,7 +50,7 @@ describe('An entry that takes long', () => {
   });
 
   it('is only logged when it ends soon, or has many records', () => {
-    harness().run(...raiseVersionArgs(roundsApplyVersion));
+    harness().run(...raiseVersionArgs(twoPhaseApplyVersion));
     const results = [encodeTransactionRecord(increments(60)), Buffer.concat(increments(100))].map(
       apply,
     );
@@ -87,7 +86,7 @@ describe('An entry that takes long', () => {
     return texts;
   }
 
-  for (const version of [roundsApplyVersion, applyVersionMax - 1, applyVersionMax]) {
+  for (const version of [twoPhaseApplyVersion, applyVersionMax - 1, applyVersionMax]) {
     it(`is logged with the way out while a script runs, in apply version ${version}`, () => {
       harness().run(...raiseVersionArgs(version));
       const texts = applyWithoutPause('EVAL', "for i=1,500 do redis.call('get','n') end", '0');

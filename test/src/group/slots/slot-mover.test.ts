@@ -3,14 +3,8 @@
 
 import assert from 'node:assert/strict';
 import type { Reply } from '../../../../resp/index.js';
-import {
-  keySlot,
-  packRelease,
-  type SlotRange,
-  takeSlotsArgs,
-  twoPhaseArgs,
-  writeKind,
-} from '../../../../sqlite-sm/index.js';
+import { keySlot, type SlotRange, takeSlotsArgs, writeKind } from '../../../../sqlite-sm/index.js';
+import { packRelease, twoPhaseArgs } from '../../../../sqlite-sm/internal.js';
 import type { InternalCommand, ProposalLog } from '../../../../src/group/proposals.js';
 import { SlotGate } from '../../../../src/group/slots/slot-gate.js';
 import { SlotMover, type TargetGroup } from '../../../../src/group/slots/slot-mover.js';
@@ -422,16 +416,16 @@ describe('The mover of slots', () => {
   it('waits for a two-phase commit that has some of the slots, and takes its writes along', async () => {
     const [source, target] = world.groups;
     const { harness } = source;
-    const parts = [encodeTransactionRecord([encodeBatch([['SET', 'b', 'of the round']])])];
+    const parts = [encodeTransactionRecord([encodeBatch([['SET', 'b', 'of the batch']])])];
     const slots = [keySlot(Buffer.from('b'))];
-    const hold = twoPhaseArgs.hold({ round: 'r', crossingGroup: 2, slots, parts });
+    const hold = twoPhaseArgs.hold({ batchId: 'r', coordinator: 2, slots, parts });
     const lock = harness.run(...hold) as number;
     world.onPause = () => {
       if (!source.gate.isHandingOver) return;
-      harness.run(...twoPhaseArgs.release(packRelease({ loan: lock, parts: [0] })));
+      harness.run(...twoPhaseArgs.release(packRelease({ lock, parts: [0] })));
     };
     await moveAll();
-    assert.equal(target.harness.run('GET', 'b'), 'of the round');
+    assert.equal(target.harness.run('GET', 'b'), 'of the batch');
     assert(!world.events.includes('slots have not moved, and will be tried again'));
   });
 

@@ -32,7 +32,7 @@ describe('INFO rounds', () => {
       ),
     );
 
-  it('counts commands at the proxy, rounds at their leader, and loans at lenders', async () => {
+  it('counts commands at the proxy, batches at the coordinator, and locks at participants', async () => {
     assert.equal(await client.call('MSET', first, '1', `{${first}}2`, '2'), 'OK');
     assert.equal(await atProxy('crossing_commands'), 0);
     for (const value of ['1', '2', '3']) {
@@ -72,6 +72,6 @@ describe('INFO rounds', () => {
     const [{ ms, slots }] = await Promise.all([look, write()]);
     assert.equal(slots, 1);
     // All three are rounded.
-    await eventually('the loan counts', async () => (await heldMs()) >= before + ms - 1);
+    await eventually('the lock counts', async () => (await heldMs()) >= before + ms - 1);
   });
 });

@@ -5,13 +5,11 @@ import {
   expireDueCommand,
   findCommand,
   keySlot,
-  packRelease,
-  type SlotLock,
   singleShardSlot,
   slotMoveArgs,
   takeSlotsArgs,
-  twoPhaseArgs,
 } from '../../../sqlite-sm/index.js';
+import { packRelease, type SlotLock, twoPhaseArgs } from '../../../sqlite-sm/internal.js';
 import {
   encodeBatch,
   encodeTransactionRecord,
@@ -28,8 +26,8 @@ import { randomSetCommand } from '../types/set-commands.js';
 import { randomSortedSetCommand } from '../types/sorted-set-commands.js';
 import { RandomStreamCommands } from '../types/stream-commands.js';
 
-/** All keys with the tag `{t}` are lent. */
-describe('A loan', () => {
+/** All keys with the tag `{t}` are locked. */
+describe('A lock on slots', () => {
   const slot = keySlot(Buffer.from('t'));
   const { steps } = recordLimits;
   let harness: MachineHarness;
@@ -58,20 +56,20 @@ describe('A loan', () => {
   function hold(...transactions: string[][][]): SlotLock {
     const parts = transactions.map((commands) => encodeTransactionRecord(commands.map(recordOf)));
     const number = harness.run(
-      ...twoPhaseArgs.hold({ round: 'r', crossingGroup: 1, slots: [slot], parts }),
+      ...twoPhaseArgs.hold({ batchId: 'r', coordinator: 1, slots: [slot], parts }),
     );
-    return harness.machine.rounds.loans.find((lock) => lock.number === number)!;
+    return harness.machine.twoPhase.locks.find((lock) => lock.number === number)!;
   }
 
   function tried(lock: SlotLock) {
-    return harness.machine.rounds.try(lock, lock.parts.length).outcomes.map((outcome) => {
+    return harness.machine.twoPhase.dryRun(lock, lock.parts.length).outcomes.map((outcome) => {
       if (outcome.kind === 'ran') return outcome.replies.map(show);
       return outcome.kind === 'refused' ? outcome.reply.text : outcome.kind;
     });
   }
 
   function release({ number }: SlotLock, parts: number[]) {
-    return harness.run(...twoPhaseArgs.release(packRelease({ loan: number, parts })));
+    return harness.run(...twoPhaseArgs.release(packRelease({ lock: number, parts })));
   }
 
   it('runs the chosen parts at its release, once', () => {
@@ -81,10 +79,10 @@ describe('A loan', () => {
     assert.equal(harness.run('GET', '{t}'), '101');
   });
 
-  it('is not given for slots that are lent, or of another group', () => {
+  it('is not given for slots that are locked, or of another group', () => {
     const parts = [encodeTransactionRecord([])];
     const holdOf = (slots: number[]) =>
-      twoPhaseArgs.hold({ round: 'r', crossingGroup: 1, slots, parts });
+      twoPhaseArgs.hold({ batchId: 'r', coordinator: 1, slots, parts });
     hold([]);
     assert.deepEqual([harness.run(...holdOf([1, slot])), harness.run(...holdOf([16_001]))], [0, 0]);
   });
@@ -114,7 +112,7 @@ describe('A loan', () => {
     assert.deepEqual([count, harness.run('GET', '{t}')], [6, '6']);
     assert.deepEqual(harness.run('XRANGE', '{t}x', '-', '+'), [[id, ['a', 'b']]]);
     harness.reopen();
-    assert.deepEqual(harness.machine.rounds.loans, []);
+    assert.deepEqual(harness.machine.twoPhase.locks, []);
   });
 
   it('keeps its keys from eviction, flushes, scripts and a hand-over', () => {
@@ -141,11 +139,11 @@ describe('A loan', () => {
     assert.deepEqual(harness.run('MGET', '{t}', 'free'), ['2', null]);
   });
 
-  it('keeps a flush from an undivided database only when it has the slot of that database', () => {
+  it('keeps a flush from a single-shard database only when it has the slot of that database', () => {
     hold([['INCR', '{t}']]);
     assert.equal(harness.runIn(16, 'FLUSHDB'), '+OK');
     const slots = [singleShardSlot(16)!];
-    harness.run(...twoPhaseArgs.hold({ round: 'other', crossingGroup: 1, slots, parts: [] }));
+    harness.run(...twoPhaseArgs.hold({ batchId: 'other', coordinator: 1, slots, parts: [] }));
     assert.match(String(harness.runIn(16, 'FLUSHDB')), /^-TRYAGAIN .* several groups/);
   });
 

@@ -1,4 +1,4 @@
-// What the leaders of groups say to each other about rounds.
+// What the leaders of groups say to each other about two-phase commits.
 //
 // Checked: a message is refused with a `FrameError`, which ends only its link, or it is read as one
 // that can be sent again and then says the same.
@@ -21,24 +21,24 @@ function make(random: Random): Buffer {
     const locked = random() < 0.5 ? [] : [[0, randomInteger(random, 0, 16383)] as const];
     return { record: bytes(), isGrowing: random() < 0.5, locked };
   });
-  const [round, group, stampMs] = [bytes().toString('hex'), number(), number()];
+  const [batchId, group, stampMs] = [bytes().toString('hex'), number(), number()];
   const hasGuesses = random() < 0.5;
   const corrected = new Map(parts.map(({ record }) => [number(), record]));
   const messages: LeaderMessage[] = [
     {
       kind: 'hold',
-      round,
-      crossingGroup: group,
+      batchId,
+      coordinator: group,
       stampMs,
       fetchedFrom: number(),
       parts,
       hasGuesses,
     },
-    { kind: 'retry', loan: number(), fetchedFrom: number(), corrected },
+    { kind: 'retry', lock: number(), fetchedFrom: number(), corrected },
     { kind: 'release', stampMs, release: bytes() },
-    { kind: 'ask', round, group, loan: number() },
-    { kind: 'join', cut: round, group },
-    { kind: 'leave', cut: round, group },
+    { kind: 'ask', batchId, group, lock: number() },
+    { kind: 'join', cut: batchId, group },
+    { kind: 'leave', cut: batchId, group },
   ];
   const valid = packMessage(pick(random, messages));
   return random() < 0.1 ? valid : mutated(random, valid);
@@ -56,4 +56,9 @@ function check(input: Buffer): Verdict {
   return 'accepted';
 }
 
-export const roundMessage: FuzzTarget = { name: 'round-message', runsInTest: 2000, make, check };
+export const twoPhaseMessage: FuzzTarget = {
+  name: 'two-phase-message',
+  runsInTest: 2000,
+  make,
+  check,
+};

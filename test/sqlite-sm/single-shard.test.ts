@@ -7,7 +7,7 @@ import { useMachine } from './machine-fixture.js';
 
 const databases = Array.from({ length: databaseCount }, (_, db) => db);
 
-describe('Undivided databases', () => {
+describe('Single-shard databases', () => {
   const harness = useMachine();
 
   it('have the slots that the documentation names, whatever a key is called', () => {
