@@ -22,7 +22,7 @@ import { defaultDirectory, defaultSize, start } from './start.js';
 import { measuredStatus } from './status.js';
 import { statusLines } from './status-text.js';
 
-const exitCodes = Object.freeze({ trouble: 1, usage: 2 });
+const exitCodes = Object.freeze({ problem: 1, usage: 2 });
 
 const everyServer = { type: 'number', describe: 'Number of a server; all by default' } as const;
 const oneServer = {
@@ -179,7 +179,7 @@ try {
 } catch (error) {
   const isSentence = error instanceof Failure || error instanceof UsageError;
   process.stderr.write(`cluster: ${isSentence ? error.message : (error as Error).stack}\n`);
-  process.exitCode = error instanceof UsageError ? exitCodes.usage : exitCodes.trouble;
+  process.exitCode = error instanceof UsageError ? exitCodes.usage : exitCodes.problem;
 }
 
 async function status(args: { readonly dir: string; readonly json: boolean }): Promise<void> {

@@ -182,13 +182,12 @@ function groupRow(group: GroupStatus, servers: readonly ServerStatus[]): GroupRo
   const replicas = servers.flatMap((server) =>
     server.replicas
       .filter((replica) => replica.group === group.group)
-      .map((replica) => ({ server, trouble: memberProblem(group, server, replica) })),
+      .map((replica) => ({ server, problem: memberProblem(group, server, replica) })),
   );
-  const members = replicas.map(({ server, trouble: problem }) =>
+  const members = replicas.map(({ server, problem }) =>
     problem === undefined ? String(server.server) : `${server.server} (${problem})`,
   );
-  const isWell =
-    group.leader !== null && replicas.every(({ trouble: problem }) => problem === undefined);
+  const isWell = group.leader !== null && replicas.every(({ problem }) => problem === undefined);
   return { ...group, members, isWell };
 }
 

@@ -2,7 +2,7 @@
 // stranger could fill the disk with the log.
 //
 // Each reason has a limit of its own, so that one client which fails again and again does not hide
-// the troubles of others.
+// the problems of others.
 
 const periodMs = 60_000;
 const sameReasonMax = 3;

@@ -43,7 +43,7 @@ const machineLevels = [
   ['apply'],
   ['machine'],
 ];
-/** The entry points of `sqlite-sm/` lie above its levels. Each wraps or exports the earlier ones. */
+/** The entry points of `sqlite-sm/` lie above its levels. Each builds on the earlier ones. */
 const machineEntries = [['state-machine.ts'], ['compat'], ['index.ts'], ['internal.ts']];
 const searchLevels = [
   ['base', 'word-changes.ts'],

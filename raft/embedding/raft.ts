@@ -30,7 +30,7 @@ import {
 } from './errors.js';
 import type { MachineBridge } from './machine-bridge.js';
 import { type Call, PendingCalls } from './pending-calls.js';
-import { commandBytesMax, commandRoom, writeCommand } from './replicated-commands.js';
+import { commandByteLength, commandBytesMax, writeCommand } from './replicated-commands.js';
 
 export interface Leadership {
   readonly term: Term;
@@ -151,7 +151,7 @@ export class Raft<Result = unknown> {
    */
   replicate(data: Uint8Array): Promise<Result> {
     assert(data.length <= commandBytesMax, `A command has at most ${commandBytesMax} bytes`);
-    const byteLength = commandRoom(data);
+    const byteLength = commandByteLength(data);
     const refusal = this.#refusal() ?? this.#refusalForSize(byteLength);
     if (refusal !== undefined) return Promise.reject(refusal);
     const call = this.#calls.begin<Result>({ isChange: true, byteLength });

@@ -11,7 +11,7 @@ const headerBytes = 4;
 export const commandBytesMax = 64 * 1024 * 1024;
 
 /** The size of the command in an entry. */
-export function commandRoom(data: Uint8Array): number {
+export function commandByteLength(data: Uint8Array): number {
   return headerBytes + data.length;
 }
 

@@ -281,7 +281,7 @@ export class Journal {
     assert(!this.isWriting, 'At most one write in flight');
     const frame = this.#encode([], undefined);
     const current = this.#segments.at(-1)!;
-    // If there is no room the frame is omitted: the header of the next segment proves the same.
+    // If there is no space the frame is omitted: the header of the next segment proves the same.
     if (this.#nextOffset + frameAlignment > current.byteLength) return;
     current.file!.writeSync(Buffer.concat(frame.parts), this.#nextOffset);
     this.#onWritten([], frame);
@@ -521,7 +521,7 @@ export class Journal {
       done(undefined);
     };
     const needed = segmentHeaderBytes + frameAlignment;
-    // A segment that has to be made is small, because the snapshot may have left little room.
+    // A segment that has to be made is small, because the snapshot may have left little space.
     this.#spares.take(needed, firstSegmentBytes / 2, (error, spare) => {
       if (error !== undefined) return finish(error);
       this.#beginSegment(spare!, end, finish);
@@ -733,7 +733,7 @@ export class Journal {
 
   #beginSegmentSync(bytesNeeded: number, snapshot: SnapshotEnd | undefined): void {
     const { maxSegmentFileSize } = this.#options;
-    // As in `reset`: after a snapshot there may be little room, and a start must not fail for lack
+    // As in `reset`: after a snapshot there may be little space, and a start must not fail for lack
     // of it.
     const usual = snapshot === undefined ? this.#currentByteLength * 2 : firstSegmentBytes;
     const byteLength = Math.max(Math.min(usual, maxSegmentFileSize), alignFrame(bytesNeeded));

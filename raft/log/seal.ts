@@ -65,7 +65,7 @@ export class Seal {
   #cancel: (() => void) | undefined;
 
   /**
-   * Finds the seal, or makes one if there never was any. Undefined when there is no room for it:
+   * Finds the seal, or makes one if there never was any. Undefined when there is no space for it:
    * the next start tries again. Throws `RaftError` when a copy was put back.
    */
   static open(options: SealOptions): Seal | undefined {

@@ -574,9 +574,9 @@ class DialledLink {
     this.#options.network.connect(this.#peer, (error, raw) => {
       if (error !== undefined) return done(error, undefined);
       const connection = new GreetingConnection(raw!);
-      greetAcceptor(connection, this.#greeting('snapshot'), (trouble) => {
-        if (trouble === undefined) done(undefined, connection);
-        else done(new Error(trouble), undefined);
+      greetAcceptor(connection, this.#greeting('snapshot'), (problem) => {
+        if (problem === undefined) done(undefined, connection);
+        else done(new Error(problem), undefined);
       });
     });
   }
@@ -584,8 +584,8 @@ class DialledLink {
   #greet(raw: Connection): void {
     const connection = new GreetingConnection(raw);
     this.#connection = connection;
-    greetAcceptor(connection, this.#greeting('messages'), (trouble, ownerVersion, busyKey) => {
-      if (trouble !== undefined) return this.#onClosed(trouble);
+    greetAcceptor(connection, this.#greeting('messages'), (problem, ownerVersion, busyKey) => {
+      if (problem !== undefined) return this.#onClosed(problem);
       connection.onClose((reason) => this.#onClosed(this.#closeReason ?? reason));
       const { pool, identity, watchdog } = this.#options;
       this.#unwatch = watchdog?.watch(this.#peer, busyKey!);

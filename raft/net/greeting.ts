@@ -32,7 +32,7 @@ export class GreetingConnection implements Connection {
   #onRead: ((bytes: Buffer) => void) | undefined;
   #onData: ((chunk: Buffer) => void) | undefined;
   #onClose: (reason: string) => void = ignore;
-  #trouble: string | undefined;
+  #problem: string | undefined;
 
   constructor(connection: Connection) {
     this.key = connection.key;
@@ -45,7 +45,7 @@ export class GreetingConnection implements Connection {
       this.#bytes = Buffer.concat([this.#bytes, chunk]);
       this.#deliver();
     });
-    connection.onClose((reason) => this.#onClose(this.#trouble ?? reason));
+    connection.onClose((reason) => this.#onClose(this.#problem ?? reason));
   }
 
   read(byteLength: number, callback: (bytes: Buffer) => void): void {
@@ -79,7 +79,7 @@ export class GreetingConnection implements Connection {
 
   /** Closes the connection for a reason on this side. */
   fail(reason: string): void {
-    this.#trouble ??= reason;
+    this.#problem ??= reason;
     this.#connection.destroy();
   }
 
@@ -114,7 +114,7 @@ export interface Greeting {
 export function greetAcceptor(
   connection: GreetingConnection,
   greeting: Greeting,
-  done: (trouble: string | undefined, ownerVersion: number, busyKey?: Buffer) => void,
+  done: (problem: string | undefined, ownerVersion: number, busyKey?: Buffer) => void,
 ): void {
   const { identity, to, purpose, chance, timers } = greeting;
   const { ownerVersion = 0, topic = 0 } = greeting;

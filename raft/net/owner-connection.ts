@@ -37,9 +37,9 @@ export function dialOwner(
     if (error !== undefined) return done(error, undefined);
     const connection = new GreetingConnection(raw!);
     const greeting = { ...options, to: peer.replicaId, purpose: 'owner' as const };
-    greetAcceptor(connection, greeting, (trouble) => {
-      if (trouble === undefined) done(undefined, connection);
-      else done(new Error(trouble), undefined);
+    greetAcceptor(connection, greeting, (problem) => {
+      if (problem === undefined) done(undefined, connection);
+      else done(new Error(problem), undefined);
     });
   });
 }

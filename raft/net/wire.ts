@@ -353,7 +353,7 @@ export class PacketReader {
       }
       const bodyBytes = this.#header.readUInt32LE(132);
       if (bodyBytes > 0) {
-        this.#block ??= this.#pool.take(alignedRoom(bodyBytes));
+        this.#block ??= this.#pool.take(alignedByteLength(bodyBytes));
         const missing = bodyBytes - this.#bodyFilled;
         const end = Math.min(chunk.length, offset + missing);
         const target = messageHeaderBytes + this.#bodyFilled;
@@ -475,6 +475,6 @@ function readConfiguration(payload: Buffer, index: LogIndex): Configuration | st
 }
 
 /** Room for the header of a log frame before the body, and for its padding behind it. */
-function alignedRoom(bodyBytes: number): number {
+function alignedByteLength(bodyBytes: number): number {
   return Math.ceil((messageHeaderBytes + bodyBytes) / frameAlignment) * frameAlignment;
 }

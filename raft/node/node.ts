@@ -113,7 +113,7 @@ export interface RaftNodeConfig {
   /** Sent to the leader with every answer to a heartbeat. Without it memory is not considered. */
   readonly memoryUse?: () => MemoryUse;
   /**
-   * Why the disk has no room for a snapshot, as the end of a sentence. Without it the room is not
+   * Why the disk has no space for a snapshot, as the end of a sentence. Without it the space is not
    * checked.
    */
   readonly whyNoRoom?: () => string | undefined;
@@ -908,7 +908,7 @@ export class RaftNode {
       store: config.snapshots,
       membershipAt: (index) => this.#memberships.asOf(index),
       whyNot: () => this.#whyNoSnapshot(),
-      whyNoRoom: () => config.whyNoRoom?.(),
+      whyNoSpace: () => config.whyNoRoom?.(),
       onEvent: (event) => {
         config.events.onSnapshot(event);
         this.#schedule();

@@ -60,8 +60,8 @@ export interface SnapshotterConfig {
   readonly membershipAt: (index: LogIndex) => Membership;
   /** Why no snapshot can be taken now, as the end of a sentence; undefined when one can. */
   readonly whyNot: () => string | undefined;
-  /** Why the disk has no room for a snapshot, as the end of a sentence; undefined when it has. */
-  readonly whyNoRoom: () => string | undefined;
+  /** Why the disk has no space for a snapshot, as the end of a sentence; undefined when it has. */
+  readonly whyNoSpace: () => string | undefined;
   readonly postponesSnapshot?: PostponesSnapshot | undefined;
   readonly postponesPeriodicSnapshot?: PostponesPeriodicSnapshot | undefined;
   /** The snapshot is durable. The log will probably grow by `expectedBytes` until the next one. */
@@ -170,12 +170,12 @@ export class Snapshotter {
 
   /** The snapshot must include the entry at `index`. */
   #begin(reason: string, waiting: SnapshotTaken[], index: LogIndex = 0): void {
-    const { machine, clock, whyNoRoom } = this.#config;
+    const { machine, clock, whyNoSpace } = this.#config;
     this.#waiting = waiting;
     this.#begunAtMs = clock.monotonicMs();
     // Treated as a failure: it is logged, and the next attempt waits. Going on could fill the disk,
     // and a failed write to the log ends the process.
-    const why = whyNoRoom();
+    const why = whyNoSpace();
     if (why !== undefined) return this.#fail(new Error(`There is no room for a snapshot: ${why}`));
     this.#writeWhenApplied = () => {
       const whyNever = this.#whyNever(index);

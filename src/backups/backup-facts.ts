@@ -15,9 +15,9 @@ export interface BackupFacts {
   readonly ageMs: number;
   readonly isInProgress: boolean;
   /** Why the last attempt failed; undefined when it did not. */
-  readonly trouble: string | undefined;
+  readonly problem: string | undefined;
   /** Attempts that failed since the server's start. */
   readonly failures: number;
   /** Why the last run of the hook failed; undefined when it did not. */
-  readonly hookTrouble: string | undefined;
+  readonly hookProblem: string | undefined;
 }

@@ -13,7 +13,7 @@ import { isDueByClock, isHookOwed, lookAgainMs, retryMs } from './rules.js';
 
 export interface JobEvents {
   onReport(report: Report): void;
-  /** Called once, unless the server stops. `trouble`: why it did not finish. */
+  /** Called once, unless the server stops. `problem`: why it did not finish. */
   onEnd(problem: string | undefined): void;
 }
 
@@ -34,14 +34,14 @@ const startMs = 60_000;
 
 /** The failures in a row of one kind of work. */
 class Setbacks {
-  trouble: string | undefined;
+  problem: string | undefined;
   /** On the monotonic clock. */
   retryAtMs = Number.NEGATIVE_INFINITY;
   #count = 0;
 
   /** Returns the pause until the next attempt. */
   add(problem: string, nowMs: number, everyMs: number): number {
-    this.trouble = problem;
+    this.problem = problem;
     this.#count += 1;
     const pauseMs = retryMs(this.#count, everyMs);
     this.retryAtMs = nowMs + pauseMs;
@@ -49,7 +49,7 @@ class Setbacks {
   }
 
   clear(): void {
-    this.trouble = undefined;
+    this.problem = undefined;
     this.retryAtMs = Number.NEGATIVE_INFINITY;
     this.#count = 0;
   }
@@ -104,9 +104,9 @@ export class BackupSchedule {
       },
       ageMs: this.#ageMs(),
       isInProgress: this.#work?.kind === 'backup',
-      trouble: this.#backups.trouble,
+      problem: this.#backups.problem,
       failures: this.#failures,
-      hookTrouble: this.#hooks.trouble,
+      hookProblem: this.#hooks.problem,
     };
   }
 
@@ -124,7 +124,7 @@ export class BackupSchedule {
     // Another server has done what this one could not, or there was nothing to do.
     if (!this.#isOverdue()) this.#backups.clear();
     if (hasHook && hook !== undefined) {
-      if (hook.trouble !== undefined) this.#hooks.trouble = hook.trouble;
+      if (hook.trouble !== undefined) this.#hooks.problem = hook.trouble;
       else if (hook.name === record?.name) this.#hooks.clear();
     }
     this.#lastHook = hook;

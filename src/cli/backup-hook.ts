@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 
 export interface HookResult {
   /** Undefined when it succeeded. */
-  readonly trouble: string | undefined;
+  readonly problem: string | undefined;
   /** The end of what it wrote. */
   readonly output: string;
 }
@@ -21,7 +21,7 @@ export function runHook(program: string, backup: string, timeoutMs: number): Pro
     const end = (problem: string | undefined): void => {
       clearTimeout(timer);
       for (const stream of [child.stdout, child.stderr]) stream?.destroy();
-      resolve({ trouble: problem, output: output.trim() });
+      resolve({ problem, output: output.trim() });
     };
     let timer = setTimeout(() => {
       end(`it was killed after ${timeoutMs / 1000} s (backup-hook-timeout)`);

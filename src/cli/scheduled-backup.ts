@@ -176,7 +176,7 @@ async function callHook(
   let output = '';
   let problem: string | undefined;
   try {
-    ({ trouble: problem, output } = await runHook(
+    ({ problem, output } = await runHook(
       job.hook,
       destination.locationOf(name),
       job.hookTimeoutMs,

@@ -82,26 +82,26 @@ export function introductionText(
 }
 
 /**
- * `secrets` are those that are accepted. `trouble` is the end of a sentence: the text cannot be
+ * `secrets` are those that are accepted. `problem` is the end of a sentence: the text cannot be
  * read, or its sender has another bus secret.
  */
 export function readIntroduction(
   text: string,
   secrets: readonly string[],
   nonce: string,
-): { readonly introduction: Introduction } | { readonly trouble: string } {
+): { readonly introduction: Introduction } | { readonly problem: string } {
   const parsed = parseObject(text);
-  if (parsed === undefined) return { trouble: 'it does not identify itself' };
+  if (parsed === undefined) return { problem: 'it does not identify itself' };
   const { proof, ...introduction } = parsed;
   if (introduction.format !== 1 && introduction.format !== 2) {
-    return { trouble: `it introduces itself in format ${introduction.format}, expected 1 or 2` };
+    return { problem: `it introduces itself in format ${introduction.format}, expected 1 or 2` };
   }
   const isProved = secrets.some((secret) =>
     isSameProof(String(proof), proofOf(secret, nonce, String(introduction.clusterId))),
   );
   if (!isProved) {
     return {
-      trouble: `it says that it belongs to cluster ${introduction.clusterId}, and ${otherSecret}`,
+      problem: `it says that it belongs to cluster ${introduction.clusterId}, and ${otherSecret}`,
     };
   }
   return { introduction: introduction as Introduction };
@@ -170,7 +170,7 @@ export async function askIntroduction(
   const read = readIntroduction(text, credentials.busSecrets, nonce);
   if ('introduction' in read) return read.introduction;
   throw new IntroductionError(
-    `cannot trust the server at ${addressText(address)}: ${read.trouble}`,
+    `cannot trust the server at ${addressText(address)}: ${read.problem}`,
     false,
   );
 }

@@ -17,7 +17,7 @@ export interface SnapshotReading {
   close(): void;
 }
 
-let thread: { readonly worker: Worker; readings: number; trouble?: string } | undefined;
+let thread: { readonly worker: Worker; readings: number; problem?: string } | undefined;
 
 /** The first answer is the survey. */
 export function readInThread(
@@ -30,7 +30,7 @@ export function readInThread(
   const { port1, port2 } = new MessageChannel();
   let isClosed = false;
   const onExit = (): void =>
-    onAnswer({ kind: 'failed', reason: `its thread has ended: ${own.trouble ?? 'no reason'}` });
+    onAnswer({ kind: 'failed', reason: `its thread has ended: ${own.problem ?? 'no reason'}` });
   own.readings += 1;
   own.worker.once('exit', onExit);
   own.worker.postMessage({ port: port2, directory, options } satisfies Opening, [port2]);
@@ -60,7 +60,7 @@ function startThread(): NonNullable<typeof thread> {
   // One listener for each snapshot.
   worker.setMaxListeners(0);
   worker.on('error', ({ message }) => {
-    started.trouble = message;
+    started.problem = message;
   });
   worker.on('exit', () => {
     if (thread === started) thread = undefined;

@@ -49,7 +49,7 @@ export function readFirstUsers(
   const path = aclfile === '' ? restoredUsersIn(dir) : aclfile;
   if (path === undefined || map.users !== undefined) return undefined;
   const read = readUserFile(path, bind, commandRights);
-  if ('trouble' in read) throw new DirectoryError(`Cannot take users: ${read.trouble}`);
+  if ('problem' in read) throw new DirectoryError(`Cannot take users: ${read.problem}`);
   for (const warning of read.warnings) warn?.(warning);
   const first = defaultUser(requirepass);
   // A password that is given now replaces the `requirepass` of the cluster that was backed up.

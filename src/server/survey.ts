@@ -45,5 +45,5 @@ async function ask(asked: Address, { network, busSecrets }: SurveyOptions): Prom
   if (candidate !== undefined) return { address, kind: 'empty', candidate };
   const read = readIntroduction(answer.text, busSecrets, answer.nonce);
   if ('introduction' in read) return { address, kind: 'member', ...read };
-  return { address, kind: 'unknown', reason: `cannot be trusted: ${read.trouble}` };
+  return { address, kind: 'unknown', reason: `cannot be trusted: ${read.problem}` };
 }

@@ -40,5 +40,5 @@ process.exit(code);
 
 function onFault(error: unknown): never {
   process.stderr.write(`chaos: ${(error as Error).stack}\n`);
-  process.exit(exitCodes.trouble);
+  process.exit(exitCodes.problem);
 }

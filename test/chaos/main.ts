@@ -108,7 +108,7 @@ driver.on('exit', (code) => {
   if (code !== exitCodes.violation) {
     fs.rmSync(directory, { recursive: true, force: true, maxRetries: 10, retryDelay: 50 });
   }
-  if (interruptedWith === undefined) return process.exit(code ?? exitCodes.trouble);
+  if (interruptedWith === undefined) return process.exit(code ?? exitCodes.problem);
   console.log(`interrupted by ${interruptedWith}`);
   process.exit(128 + os.constants.signals[interruptedWith]);
 });

@@ -190,7 +190,7 @@ export class FaultyFiles implements Files {
   /** For these files O_DSYNC is ignored: their writes wait for a sync, as all others do. */
   ignoresDurableOpens: (path: string) => boolean = () => false;
   /** Asked before every operation: what it fails with, besides what `fail` ordered. */
-  trouble: (operation: Operation, path: string) => Fault['code'] | undefined = () => undefined;
+  errorCodeOf: (operation: Operation, path: string) => Fault['code'] | undefined = () => undefined;
   /** No file can be made or grow. What has its place already can still be overwritten. */
   isFull = false;
   /** Operations so far, for `cutAt`. */
@@ -542,7 +542,7 @@ export class FaultyFiles implements Files {
       const error = systemError(waiting.fault.code, operation, path);
       return { error, isShort: waiting.fault.isShort ?? false };
     }
-    const code = this.isFull && isGrowing ? 'ENOSPC' : this.trouble(operation, path);
+    const code = this.isFull && isGrowing ? 'ENOSPC' : this.errorCodeOf(operation, path);
     if (code === undefined) return undefined;
     return { error: systemError(code, operation, path), isShort: false };
   }

@@ -456,7 +456,7 @@ describe('cluster script', function () {
     assert.equal((await setHello()).stdout, 'OK\n');
   });
 
-  it('tells wrong usage from trouble', async () => {
+  it('tells wrong usage from a failure', async () => {
     await assertProblem([], 2, /give a command/);
     await assertProblem(['frobnicate'], 2, /frobnicate/);
     await assertProblem(['start', '--frobnicate'], 2, /frobnicate/);

@@ -1,4 +1,4 @@
-// The disk of one server fills up: its process ends and says why, the others go on, and with room
+// The disk of one server fills up: its process ends and says why, the others go on, and with space
 // again it catches up.
 //
 // Nothing keeps a part of the disk free here: `min-free-disk` is off, and looks at the leader's
@@ -30,7 +30,7 @@ describe('A full disk', () => {
     cluster?.dispose();
   });
 
-  it('ends one server with the reason; the others go on; with room it catches up', async () => {
+  it('ends one server with the reason; the others go on; with space it catches up', async () => {
     const server = cluster!.server(3);
     server.expectFatal();
     load = new WriteLoad(cluster!, { valueBytes: 32 * 1024 });

@@ -31,7 +31,7 @@ describe('A large state', () => {
     return names.map((name) => join(snapshots(), name, 'data.db')).filter(fs.existsSync);
   }
 
-  it('is whole in a snapshot during whose copy it is flushed, and then gives back its room', async () => {
+  it('is whole in a snapshot during whose copy it is flushed, and then gives back its space', async () => {
     const keyCount = 1_000_000;
     const connection = await server.connect();
     for (let begin = 0; begin < keyCount; begin += 10_000) {

@@ -1,5 +1,5 @@
-// A disk that is nearly full: commands that need room are refused, the others go on, and with room
-// all do.
+// A disk that is nearly full: commands that need space are refused, the others go on, and with
+// space all do.
 
 import assert from 'node:assert/strict';
 import { ClusterUnderTest, type ServerUnderTest } from './cluster-under-test.js';
@@ -38,7 +38,7 @@ describe('A disk that is nearly full', () => {
   }
 
   async function hasSpace(): Promise<void> {
-    await eventually('there is room', async () => (await write()) === 'OK' || undefined);
+    await eventually('there is space', async () => (await write()) === 'OK' || undefined);
   }
 
   async function write(): Promise<string> {
@@ -59,7 +59,7 @@ describe('A disk that is nearly full', () => {
     }
   });
 
-  it('leaves reads, deletes and all that needs no room', async () => {
+  it('leaves reads, deletes and all that needs no space', async () => {
     for (const [line, expected] of [
       ['STRLEN key:1', 16 * 1024],
       ['EXPIRE key:1 1000', 1],
@@ -104,10 +104,10 @@ describe('A disk that is nearly full', () => {
 
   it('is over some seconds after all was deleted', async () => {
     assert.equal(await client.call('FLUSHALL'), 'OK');
-    await eventually('there is room', async () => (await write()) === 'OK' || undefined);
+    await eventually('there is space', async () => (await write()) === 'OK' || undefined);
   });
 
-  it('is over when there is room', async () => {
+  it('is over when there is space', async () => {
     await resizeDisk(mountPoint!, '1g');
     await hasSpace();
     assert.equal((await server.info('persistence')).get('disk_low'), '0');

@@ -1,4 +1,4 @@
-// The page as a person sees it: real servers, and Debian's Chromium.
+// The dashboard as a person sees it: real servers, and Debian's Chromium.
 //
 // With HOLT_PICTURES=DIRECTORY, a picture of each state is left there.
 
@@ -14,7 +14,7 @@ import { RespConnection } from './resp-connection.js';
 
 const markup = '<img src=x onerror=alert(1)></code><h1>hot';
 
-describe('The page', () => {
+describe('The dashboard', () => {
   let cluster: ClusterUnderTest;
   let browser: Browser;
   let page: Page;
@@ -56,7 +56,7 @@ describe('The page', () => {
       const size = response.body().then(({ length }) => length);
       sizes.set(response.url(), size);
     });
-    await eventually('the page is served', async () => (await fetch(origin(1))).ok);
+    await eventually('the dashboard is served', async () => (await fetch(origin(1))).ok);
     await page.goto(origin(1));
   });
   after(async () => {
@@ -65,7 +65,7 @@ describe('The page', () => {
   });
   afterEach(() => assert.deepEqual(mishaps, []));
 
-  /** Waits until the visible text of a part of the page is so. */
+  /** Waits until the visible text of a part of the dashboard is so. */
   async function sees(part: Locator, text: RegExp, isThere = true): Promise<void> {
     await eventually(`${text} is ${isThere ? 'shown' : 'gone'}`, async () => {
       // biome-ignore lint/performance/useDomNodeTextContent: only what is rendered counts.
@@ -188,7 +188,7 @@ describe('The page', () => {
     await sees(page.getByRole('main'), /On the move/, false);
   });
 
-  it('finds a killed server, and keeps the focus while the page changes', async () => {
+  it('finds a killed server, and keeps the focus while the dashboard changes', async () => {
     await cluster.server(3).kill9();
     await sees(
       verdict(),

@@ -195,7 +195,7 @@ describe('Prometheus', () => {
     }
   });
 
-  it('fires each alert under the trouble that it is for', async () => {
+  it('fires each alert under the problem that it is for', async () => {
     assert.deepEqual(
       Object.keys(problems),
       alerts.map(({ name }) => name),
@@ -227,7 +227,7 @@ describe('Prometheus', () => {
     assert.equal(code, 0, stdout + stderr);
   });
 
-  it('scrapes the servers, evaluates every alert and panel, and notices trouble', async () => {
+  it('scrapes the servers, evaluates every alert and panel, and notices a problem', async () => {
     const [port] = await freeBasePorts(1, 0);
     const targets = cluster.servers.map((server) => `127.0.0.1:${httpPortOf(server)}`);
     const configuration = {

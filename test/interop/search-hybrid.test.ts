@@ -38,7 +38,7 @@ describe('FT.HYBRID in a cluster', () => {
         TIMEOUT: 10_000,
       });
       assert(executionTime > 0);
-      // Two of eight documents have the word, so its rarity is log2(5).
+      // Two of eight documents have the word, so its IDF is log2(5).
       const text = '2.32192809489';
       assert.deepEqual(reply, {
         totalResults: 3,

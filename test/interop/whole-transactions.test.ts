@@ -207,7 +207,7 @@ describe('Transactions over several groups', () => {
     });
     afterEach(dispose);
 
-    /** Some two-phase commits, so that all links are open. `left` leads group 1, and `lost` follows. */
+    /** Some commits, so that all links are open. `left` leads group 1, and `lost` follows. */
     async function afterSomeCommits() {
       // Not `leaderOf`: at server 2 the port of group 1 may now belong to group 2.
       const isFirst = (await listAt(cluster!.server(1), 1)).isLeading;

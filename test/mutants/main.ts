@@ -4,7 +4,7 @@
 //   npm run simulate:mutants                                 all of them, then the unchanged build
 //   npm run simulate:mutants -- --only read-without-a-round  one; more names may follow
 //
-// What is not found means that a checker or a trouble is missing.
+// What is not found means that a checker or a fault is missing.
 
 import fs from 'node:fs';
 import os from 'node:os';

@@ -443,10 +443,10 @@ export class Faults {
     const share = pick(random, [0.01, 0.1, 1])!;
     server.tell('has a disk that fails');
     const { disk } = server;
-    disk.trouble = () => (random() < share ? 'EIO' : undefined);
+    disk.errorCodeOf = () => (random() < share ? 'EIO' : undefined);
     server.machineFault = () => (random() < share ? systemError() : undefined);
     this.#lasting(random, 300, () => {
-      disk.trouble = () => undefined;
+      disk.errorCodeOf = () => undefined;
       server.machineFault = () => undefined;
     });
   }

@@ -21,7 +21,7 @@ export class PeerSilence {
   }
 
   /** The end of a sentence, once the silence has lasted too long. */
-  get trouble(): string | undefined {
+  get problem(): string | undefined {
     const silentMs = this.#clock.monotonicMs() - this.#heardAtMs;
     if (silentMs < silentMsMax) return undefined;
     return `nothing was heard from the other side for ${Math.round(silentMs / 1000)} s`;

@@ -51,7 +51,7 @@ export interface SnapshotReceiverOptions {
    * Called once. Undefined when the snapshot is installed; otherwise the reason, as the end of a
    * sentence.
    */
-  readonly onEnded: (trouble: string | undefined) => void;
+  readonly onEnded: (problem: string | undefined) => void;
 }
 
 /**
@@ -121,7 +121,7 @@ export class SnapshotReceiver {
   }
 
   #tick(): void {
-    const silence = this.#silence.trouble;
+    const silence = this.#silence.problem;
     if (silence !== undefined && !this.isComplete) this.#fail(silence);
     else this.#say({ kind: 'alive' });
   }
@@ -137,8 +137,8 @@ export class SnapshotReceiver {
   }
 
   /** Ends the transfer without telling the sender the reason. */
-  #fail(trouble: string): void {
-    this.#end(trouble);
+  #fail(problem: string): void {
+    this.#end(problem);
     this.#options.connection.destroy();
   }
 
@@ -147,16 +147,16 @@ export class SnapshotReceiver {
   }
 
   /** Sends the last message. The sender closes the connection when it has read it. */
-  #finish(frame: TransferFrame, trouble: string | undefined): void {
+  #finish(frame: TransferFrame, problem: string | undefined): void {
     const { connection, timers } = this.#options;
     this.#say(frame);
     if (!this.#isClosed) {
       this.#cancelLinger = timers.after(lingerMs, () => connection.destroy());
     }
-    this.#end(trouble);
+    this.#end(problem);
   }
 
-  #end(trouble: string | undefined): void {
+  #end(problem: string | undefined): void {
     if (this.#phase === 'over') return;
     this.#phase = 'over';
     this.#cancelTicks();
@@ -164,7 +164,7 @@ export class SnapshotReceiver {
     for (const chunk of this.#queue) chunk.block.release();
     this.#queue = [];
     this.#received?.close();
-    this.#options.onEnded(trouble);
+    this.#options.onEnded(problem);
   }
 
   #onFrame(frame: TransferFrame): void {
@@ -219,17 +219,17 @@ export class SnapshotReceiver {
   // ---------------------------------------------------------------------------- chunks
 
   #onChunk(chunk: Chunk): void {
-    const trouble = this.#troubleWith(chunk);
-    if (trouble !== undefined) {
+    const problem = this.#problemWith(chunk);
+    if (problem !== undefined) {
       chunk.block.release();
-      return this.#fail(trouble);
+      return this.#fail(problem);
     }
     this.#queue.push(chunk);
     this.#queuedBytes += chunk.bytes.length;
     this.#writeNext();
   }
 
-  #troubleWith({ file, chunk, bytes }: Chunk): string | undefined {
+  #problemWith({ file, chunk, bytes }: Chunk): string | undefined {
     if (this.#phase !== 'receiving' || this.#isEndSeen)
       return 'the sender sent a chunk out of order';
     const byteLength = this.#manifest!.files[file]?.byteLength ?? 0;

@@ -41,7 +41,7 @@ export interface SnapshotSenderOptions {
    * Called once. Undefined when the snapshot is installed; otherwise the reason, as the end of a
    * sentence.
    */
-  readonly onEnded: (trouble: string | undefined) => void;
+  readonly onEnded: (problem: string | undefined) => void;
 }
 
 export class SnapshotSender {
@@ -95,7 +95,7 @@ export class SnapshotSender {
   }
 
   #tick(): void {
-    const silence = this.#silence.trouble;
+    const silence = this.#silence.problem;
     if (silence !== undefined) this.#end(silence);
     else this.#write({ kind: 'alive' });
   }
@@ -104,7 +104,7 @@ export class SnapshotSender {
     this.#options.connection.write(encodeFrame(frame), () => {});
   }
 
-  #end(trouble: string | undefined): void {
+  #end(problem: string | undefined): void {
     if (this.#isEnded) return;
     this.#isEnded = true;
     this.#cancelTicks();
@@ -112,7 +112,7 @@ export class SnapshotSender {
     this.#options.connection.destroy();
     // A file must not be closed during a read, because its descriptor may be reused.
     if (!this.#isReading) this.#close();
-    this.#options.onEnded(trouble);
+    this.#options.onEnded(problem);
   }
 
   #close(): void {

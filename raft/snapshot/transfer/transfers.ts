@@ -183,10 +183,10 @@ export class SnapshotTransfers {
       clock,
       onProgress: () => this.#tellProgress(),
       onRotted: () => onUnfit(snapshot),
-      onEnded: (trouble) => {
+      onEnded: (problem) => {
         if (this.#sending.get(sending.to) !== sending) return;
-        if (trouble === undefined) this.#onInstalled(sending, index);
-        else this.#onFailed(sending, trouble);
+        if (problem === undefined) this.#onInstalled(sending, index);
+        else this.#onFailed(sending, problem);
       },
     });
     this.#toldAtMs = clock.monotonicMs();
@@ -204,7 +204,7 @@ export class SnapshotTransfers {
     onSent(sending.to, true);
   }
 
-  #onFailed(sending: Sending, trouble: string): void {
+  #onFailed(sending: Sending, problem: string): void {
     sending.release();
     sending.sender = undefined;
     const { timers, onEvent, onSent } = this.#options;
@@ -213,7 +213,7 @@ export class SnapshotTransfers {
     const ms = Math.min(retryMsMin * 2 ** failures, retryMsMax);
     onEvent(
       'warn',
-      `sending a snapshot to replica ${sending.to} failed: ${trouble}; retrying in ` +
+      `sending a snapshot to replica ${sending.to} failed: ${problem}; retrying in ` +
         `${ms / 1000} s`,
     );
     sending.cancelRetry = timers.after(ms, () => {
@@ -240,7 +240,7 @@ export class SnapshotTransfers {
       refusal: (manifest, term) => this.#refusal(receiving, manifest, term),
       onHeard: () => onHeard(from),
       onProgress: () => this.#tellProgress(),
-      onEnded: (trouble) => this.#onReceiverEnded(receiving, trouble),
+      onEnded: (problem) => this.#onReceiverEnded(receiving, problem),
     });
     const receiving = { from, receiver };
     this.#receiving.add(receiving);
@@ -265,15 +265,15 @@ export class SnapshotTransfers {
     return undefined;
   }
 
-  #onReceiverEnded(receiving: Receiving, trouble: string | undefined): void {
+  #onReceiverEnded(receiving: Receiving, problem: string | undefined): void {
     this.#receiving.delete(receiving);
     const { from, receiver } = receiving;
     // A snapshot that was refused is reported to its sender, and not as an event here.
     if (receiver.manifest === undefined || this.#isStopped) return;
     const { index } = receiver.manifest;
     const what = `the snapshot of index ${index} from replica ${from}`;
-    if (trouble === undefined) this.#options.onEvent('info', `installed ${what}`);
-    else this.#options.onEvent('warn', `receiving ${what} failed: ${trouble}`);
+    if (problem === undefined) this.#options.onEvent('info', `installed ${what}`);
+    else this.#options.onEvent('warn', `receiving ${what} failed: ${problem}`);
   }
 
   // ---------------------------------------------------------------------------- lines

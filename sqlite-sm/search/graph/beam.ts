@@ -22,9 +22,9 @@ export class Beam {
   #seenNodes: Int32Array = new Int32Array(1024);
   #seenCount = 0;
   #nodeCount = 0;
-  #avoidsDoomed = false;
+  #avoidsMarked = false;
   #level = 0;
-  #width = 0;
+  #ef = 0;
   #followedMax = 0;
   /** The links of all nodes before this position have been followed. */
   #next = 0;
@@ -35,30 +35,30 @@ export class Beam {
   }
 
   /** Begins a search among the nodes below `nodeCount`, from the origin of the estimator. */
-  reset(nodeCount: number, avoidsDoomed = false): void {
+  reset(nodeCount: number, avoidsMarked = false): void {
     assert(nodeCount <= this.#pages.capacity, 'The search reaches beyond the memory');
     this.#forgetSeen();
     if (32 * this.#seen.length < nodeCount) this.#seen = new Int32Array(1 + (nodeCount >>> 4));
     this.#nodeCount = nodeCount;
-    this.#avoidsDoomed = avoidsDoomed;
+    this.#avoidsMarked = avoidsMarked;
     this.count = 0;
   }
 
   /**
-   * Goes on in this level from the nodes that it has, and will keep `width` nodes. It follows the
+   * Goes on in this level from the nodes that it has, and will keep `ef` nodes. It follows the
    * links of only the first `followedMax`.
    */
-  enter(level: number, width: number, followedMax = width): void {
+  enter(level: number, ef: number, followedMax = ef): void {
     this.#followedMax = followedMax;
-    if (this.nodes.length < width) {
-      this.nodes = grown(this.nodes, width);
-      this.distances = grown(this.distances, width);
+    if (this.nodes.length < ef) {
+      this.nodes = grown(this.nodes, ef);
+      this.distances = grown(this.distances, ef);
     }
     this.#forgetSeen();
     this.#level = level;
-    this.#width = width;
+    this.#ef = ef;
     this.#next = 0;
-    this.count = Math.min(this.count, width);
+    this.count = Math.min(this.count, ef);
     this.#reserveSeen(this.count);
     for (let at = 0; at < this.count; at++) {
       const node = Math.abs(this.nodes[at]!);
@@ -82,11 +82,11 @@ export class Beam {
     estimator.estimate(count);
     const { batch, results } = estimator;
     const { nodes, distances } = this;
-    const width = this.#width;
+    const ef = this.#ef;
     for (let index = 0; index < count; index++) {
       const distance = results[index]!;
       let at = this.count;
-      if (at < width) this.count++;
+      if (at < ef) this.count++;
       else if (distance < distances[at - 1]!) at--;
       else continue;
       const end = at;
@@ -128,7 +128,8 @@ export class Beam {
         const link = words[at]!;
         if (link === 0) break;
         if (link >= this.#nodeCount || !this.#see(link)) continue;
-        if (!this.#avoidsDoomed || pages.stateOf(link) !== states.doomed) batch[count++] = link;
+        if (!this.#avoidsMarked || pages.stateOf(link) !== states.markedForDeletion)
+          batch[count++] = link;
       }
       this.offerBatch(count);
     }

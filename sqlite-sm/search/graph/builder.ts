@@ -114,7 +114,7 @@ export class Builder {
     yield* graph.each(states.linked, (node) => {
       if (index.hasOwners(graph, node)) return;
       index.unregister(graph, node);
-      graph.setState(node, states.doomed);
+      graph.setState(node, states.markedForDeletion);
       graph.deadCount--;
     });
     if (startsAnew) yield* this.#unlinkAll(graph);
@@ -128,9 +128,9 @@ export class Builder {
       };
       yield* this.#runJobs(graph, 'repair', take, () => {});
     }
-    const doomedCount = graph.countOf(states.doomed);
-    yield* graph.each(states.doomed, (node) => graph.setState(node, states.free));
-    this.#noteChanges(doomedCount);
+    const markedCount = graph.countOf(states.markedForDeletion);
+    yield* graph.each(states.markedForDeletion, (node) => graph.setState(node, states.free));
+    this.#noteChanges(markedCount);
   }
 
   /** The links stay until all nodes are scanned, so that searches miss none meanwhile. */

@@ -1,7 +1,7 @@
 // One HNSW graph of at most 4 GiB, as the thread of its replica sees it. Only this thread writes
 // vectors and states. Other threads make the links (linker.ts, builder.ts).
 //
-//   free ─▶ waiting ─▶ linking ─▶ linked ─▶ doomed ─▶ free
+//   free ─▶ waiting ─▶ linking ─▶ linked ─▶ markedForDeletion ─▶ free
 //
 // A search compares the query with every node that is not linked yet, so a new vector is found at
 // once. A linked node without owners is **dead**: searches pass through it, and it is reused only
@@ -38,8 +38,8 @@ const nextStates: Record<State, readonly State[]> = {
   [states.free]: [states.waiting, states.linked],
   [states.waiting]: [states.linking, states.waiting, states.free],
   [states.linking]: [states.linked],
-  [states.linked]: [states.doomed, states.waiting],
-  [states.doomed]: [states.free],
+  [states.linked]: [states.markedForDeletion, states.waiting],
+  [states.markedForDeletion]: [states.free],
 };
 const stateCount = Object.keys(states).length;
 /** Comparing so many bytes takes about half a millisecond. */
@@ -47,9 +47,9 @@ export const bytesPerYield = 2 * 1024 * 1024;
 /** The cache misses of a node cost as much as comparing so many bytes. */
 const missBytes = 512;
 
-/** Estimates are not exact, so a search returns some more nodes than its width. */
-export function keptOf(width: number): number {
-  return width + 6 + (width >>> 4);
+/** Estimates are not exact, so a search returns some more nodes than its ef. */
+export function keptOf(ef: number): number {
+  return ef + 6 + (ef >>> 4);
 }
 
 export class Graph {
@@ -152,10 +152,10 @@ export class Graph {
   }
 
   /**
-   * Up to `keptOf(width)` of the linked nodes and as many of the others. A node may be in both
+   * Up to `keptOf(ef)` of the linked nodes and as many of the others. A node may be in both
    * lists.
    */
-  *nearest(query: GraphQuery, width: number): Work<Near[]> {
+  *nearest(query: GraphQuery, ef: number): Work<Near[]> {
     const beam = this.#spareBeam ?? new Beam(this.pages, this.estimator);
     this.#spareBeam = undefined;
     const found: Near[] = [];
@@ -169,23 +169,23 @@ export class Graph {
       found.length = 0;
       // In this order, a node that is linked meanwhile is not missed.
       if (this.countOf(states.waiting) + this.countOf(states.linking) > 0) {
-        yield* this.#scanUnlinked(beam, query, keptOf(width));
+        yield* this.#scanUnlinked(beam, query, keptOf(ef));
         collect();
       }
-      yield* this.#descend(beam, query, width);
+      yield* this.#descend(beam, query, ef);
       collect();
     }
     this.#spareBeam = beam;
     return found;
   }
 
-  *#scanUnlinked(beam: Beam, query: GraphQuery, width: number): Work {
+  *#scanUnlinked(beam: Beam, query: GraphQuery, ef: number): Work {
     const { estimator, nodeCount } = this;
-    const scannedMax = Math.ceil(bytesPerYield / (this.pages.shape.length + width));
+    const scannedMax = Math.ceil(bytesPerYield / (this.pages.shape.length + ef));
     const countMax = Math.min(batchMax, scannedMax);
     let scannedCount = 0;
     beam.reset(0);
-    beam.enter(0, width);
+    beam.enter(0, ef);
     for (const state of [states.waiting, states.linking]) {
       for (let next = 1; next < nodeCount; ) {
         let count = 0;
@@ -204,18 +204,16 @@ export class Graph {
     }
   }
 
-  *#descend(beam: Beam, query: GraphQuery, width: number): Work {
+  *#descend(beam: Beam, query: GraphQuery, ef: number): Work {
     const { estimator, pages } = this;
     const { entry, shape } = pages;
-    const stepsMax = Math.ceil(
-      bytesPerYield / (shape.length + missBytes + width) / shape.linkCount,
-    );
+    const stepsMax = Math.ceil(bytesPerYield / (shape.length + missBytes + ef) / shape.linkCount);
     beam.reset(this.nodeCount);
     if (entry === 0) return;
     estimator.from(query);
     for (let level = levelOf(entry); level >= 0; level--) {
-      if (level === 0) beam.enter(level, keptOf(width), width);
-      else beam.enter(level, upperWidth(width));
+      if (level === 0) beam.enter(level, keptOf(ef), ef);
+      else beam.enter(level, upperEf(ef));
       if (beam.count === 0) beam.seed(entry);
       while (beam.advance(stepsMax)) {
         yield;
@@ -231,9 +229,9 @@ export class Graph {
 }
 
 /**
- * The width above level 0. With one node, as in the paper, a search often ends in the wrong one of
+ * The ef above level 0. With one node, as in the paper, a search often ends in the wrong one of
  * some well separated clusters.
  */
-function upperWidth(width: number): number {
-  return Math.ceil(width / 16);
+function upperEf(ef: number): number {
+  return Math.ceil(ef / 16);
 }

@@ -1,6 +1,6 @@
 // Makes and repairs the links of a graph. Several threads do this at once, each with its own job.
 //
-// **Twins** are nodes that 8 bits cannot tell apart, such as those of a text that was embedded
+// **Duplicates** are nodes that 8 bits cannot tell apart, such as those of a text that was embedded
 // twice. No direction leads from one to another, so they are linked in a ring.
 
 import assert from 'node:assert/strict';
@@ -15,7 +15,7 @@ export interface LinkJob {
   readonly shape: GraphShape;
   /** No job that runs meanwhile has a node from here on. */
   readonly nodeCount: number;
-  /** `link`: the nodes are new. `repair`: their links to doomed nodes are replaced. */
+  /** `link`: the nodes are new. `repair`: their links to nodes marked for deletion are replaced. */
   readonly kind: 'link' | 'repair';
   readonly nodes: readonly number[];
 }
@@ -26,8 +26,8 @@ interface Candidate {
   readonly distance: number;
 }
 
-/** The distance of twins is at most this share of the squared error of their integers. */
-const twinShare = 1 / 4;
+/** The distance of duplicates is at most this share of the squared error of their integers. */
+const duplicateShare = 1 / 4;
 /**
  * A node leads to a candidate only if it is nearer by this share, which a near duplicate is not.
  * This also gives a higher recall for the same work than the rule of the paper, which has 0.
@@ -35,7 +35,7 @@ const twinShare = 1 / 4;
 const gainMin = 0.1;
 
 /** Above the levels of a new node. The wide search in those makes up for a poor start. */
-const upperWidth = 2;
+const upperEf = 2;
 /** The nearest candidates often fill a list, and then the others are never compared. */
 const candidatesAtOnce = 40;
 
@@ -68,13 +68,16 @@ export class Linker {
     const pages = this.#pages;
     if (pages.replaceEntry(0, node)) return;
     const levels = this.#search(node, 0).map((near) => {
-      const { twins, others } = this.#separate(node, near);
-      return { twin: twins[0], links: this.#choose(node, others, [], pages.shape.linkCount) };
+      const { duplicates, others } = this.#separate(node, near);
+      return {
+        duplicate: duplicates[0],
+        links: this.#choose(node, others, [], pages.shape.linkCount),
+      };
     });
     // Others may find the node as soon as one link leads to it.
     for (const [level, { links }] of levels.entries()) pages.setLinks(node, level, links);
-    for (const [level, { twin, links }] of levels.entries()) {
-      if (twin !== undefined) this.#joinRing(node, twin, level);
+    for (const [level, { duplicate, links }] of levels.entries()) {
+      if (duplicate !== undefined) this.#joinRing(node, duplicate, level);
       for (const link of links) this.#addLink(link, node, level);
     }
     for (let { entry } = pages; levelOf(node) > levelOf(entry); { entry } = pages) {
@@ -82,12 +85,19 @@ export class Linker {
     }
   }
 
-  /** Puts the node behind its twin. */
-  #joinRing(node: number, twin: number, level: number): void {
+  /** Puts the node behind its duplicate. */
+  #joinRing(node: number, duplicate: number, level: number): void {
     const pages = this.#pages;
-    const { twins, others } = this.#separate(twin, this.#ranked(twin, this.#linksOf(twin, level)));
-    pages.setLinks(node, level, [twins[0] ?? twin, ...this.#linksOf(node, level)]);
-    pages.setLinks(twin, level, [node, ...twins.slice(1), ...others.map((each) => each.node)]);
+    const { duplicates, others } = this.#separate(
+      duplicate,
+      this.#ranked(duplicate, this.#linksOf(duplicate, level)),
+    );
+    pages.setLinks(node, level, [duplicates[0] ?? duplicate, ...this.#linksOf(node, level)]);
+    pages.setLinks(duplicate, level, [
+      node,
+      ...duplicates.slice(1),
+      ...others.map((each) => each.node),
+    ]);
   }
 
   /**
@@ -106,9 +116,9 @@ export class Linker {
       for (const near of this.#search(node, level)[level] ?? []) reached.add(near.node);
     }
     for (const known of [node, ...kept]) reached.delete(known);
-    const { twins, others } = this.#separate(node, this.#ranked(node, [...reached]));
-    const withTwin = [...kept, ...twins.slice(0, 1)];
-    const chosen = this.#choose(node, others, withTwin, links.length);
+    const { duplicates, others } = this.#separate(node, this.#ranked(node, [...reached]));
+    const withDuplicate = [...kept, ...duplicates.slice(0, 1)];
+    const chosen = this.#choose(node, others, withDuplicate, links.length);
     pages.setLinks(node, level, chosen);
     // The lost nodes may have had the only links to this one.
     for (const link of chosen.length > kept.length ? chosen.slice(kept.length) : kept.slice(0, 1)) {
@@ -125,7 +135,7 @@ export class Linker {
     this.#estimator.from(node);
     beam.reset(this.#job.nodeCount, this.#job.kind === 'repair');
     for (let level = levelOf(entry); level >= lowest; level--) {
-      beam.enter(level, level > ownLevel ? upperWidth : shape.buildWidth);
+      beam.enter(level, level > ownLevel ? upperEf : shape.buildWidth);
       beam.seed(entry);
       beam.advance(Number.POSITIVE_INFINITY);
       if (level > ownLevel) continue;
@@ -140,13 +150,16 @@ export class Linker {
     return found;
   }
 
-  #separate(origin: number, near: readonly Candidate[]): { twins: number[]; others: Candidate[] } {
+  #separate(
+    origin: number,
+    near: readonly Candidate[],
+  ): { duplicates: number[]; others: Candidate[] } {
     const own = this.#ownDistanceOf(origin);
     const error = this.#pages.errorOf(origin);
-    const isTwin = ({ distance }: Candidate) =>
-      Math.abs(distance - own) <= twinShare * error * error;
-    const twins = near.filter(isTwin).map(({ node }) => node);
-    return { twins, others: near.filter((each) => !isTwin(each)) };
+    const isDuplicate = ({ distance }: Candidate) =>
+      Math.abs(distance - own) <= duplicateShare * error * error;
+    const duplicates = near.filter(isDuplicate).map(({ node }) => node);
+    return { duplicates, others: near.filter((each) => !isDuplicate(each)) };
   }
 
   /**
@@ -196,10 +209,14 @@ export class Linker {
       if (link === 0 || link === to) return;
     }
     const ranked = this.#ranked(from, [...this.#linksOf(from, level), to]);
-    const { twins, others } = this.#separate(from, ranked);
+    const { duplicates, others } = this.#separate(from, ranked);
     // A list that stayed full would be chosen anew for each further link.
     const countMax = length - (length >>> 3);
-    pages.setLinks(from, level, this.#choose(from, others, twins.slice(0, length / 2), countMax));
+    pages.setLinks(
+      from,
+      level,
+      this.#choose(from, others, duplicates.slice(0, length / 2), countMax),
+    );
   }
 
   /** About 0, except with IP. */

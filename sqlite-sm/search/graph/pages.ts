@@ -25,8 +25,8 @@ export interface GraphShape {
   readonly buildWidth: number;
 }
 
-/** `doomed`: it has no owners, and the links to it are being replaced. */
-export const states = { free: 0, waiting: 1, linking: 2, linked: 3, doomed: 4 } as const;
+/** `markedForDeletion`: it has no owners, and the links to it are being replaced. */
+export const states = { free: 0, waiting: 1, linking: 2, linked: 3, markedForDeletion: 4 } as const;
 export type State = (typeof states)[keyof typeof states];
 
 export const pageBits = 8;

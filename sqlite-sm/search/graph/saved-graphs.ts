@@ -70,7 +70,7 @@ export class SavedGraphs {
         if (node < nodeCount) flags[node] = 1;
       });
       for (const chunk of chunksOf(graph, nodeCount)) {
-        assert(graph.countOf(states.doomed) === 0, 'Dead nodes are being removed');
+        assert(graph.countOf(states.markedForDeletion) === 0, 'Dead nodes are being removed');
         const hasChanged = graph.changedPages.slice(chunk.firstPage, chunk.endPage).includes(true);
         if (!isWritten || (chunk.kind === 'vectors' && !hasChanged && files.has(chunk.key)))
           continue;

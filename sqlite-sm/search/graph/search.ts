@@ -1,7 +1,7 @@
 // Finds the nearest labels that pass a filter, or leaves that to a scan.
 //
 // The graph is searched without the filter, so much wider as the filter is selective. Its nodes are
-// then offered in order. If too few of them pass, the search is repeated with a larger width, until
+// then offered in order. If too few of them pass, the search is repeated with a larger ef, until
 // a scan is cheaper. So a filter does not cost recall, even if it rejects all that is near.
 
 import type { Work } from '../../base/work.js';
@@ -27,7 +27,7 @@ export interface Collector {
 
 export interface Wanted {
   readonly count: number;
-  /** EF_RUNTIME: the width of a search without a filter. */
+  /** EF_RUNTIME: the candidates of a search without a filter. */
   readonly ef: number;
   /** So many vectors pass the filter, at most. A scan compares them all. */
   readonly matchCount: number;
@@ -38,24 +38,24 @@ export interface Wanted {
 /** Its recall is above 0.95 on usual data. */
 export const defaultEf = 100;
 /** Keeping more nodes in order takes longer than comparing them. */
-const widthMax = 8192;
-/** A unit of width takes as long as scanning so many vectors. */
-const scannedPerWidth = 12;
+const efMax = 8192;
+/** A unit of ef takes as long as scanning so many vectors. */
+const scannedPerEf = 12;
 const prefetchedMax = 32;
 const followingMax = 512;
 /** The owners of a node are listed without a pause. */
 const equalVectorsMax = 16_384;
 
-/** The width of the first attempt. Undefined: a scan is cheaper. */
-export function plannedWidth(index: GraphIndex, wanted: Wanted): number | undefined {
-  const { count, ef, matchCount } = wanted;
-  const width = Math.round(Math.max(ef, count) * Math.max(1, index.nodeCount / matchCount));
-  return isCheap(index, wanted, width) ? width : undefined;
+/** The ef of the first attempt. Undefined: a scan is cheaper. */
+export function plannedEf(index: GraphIndex, wanted: Wanted): number | undefined {
+  const { count, matchCount } = wanted;
+  const ef = Math.round(Math.max(wanted.ef, count) * Math.max(1, index.nodeCount / matchCount));
+  return isCheap(index, wanted, ef) ? ef : undefined;
 }
 
-function isCheap(index: GraphIndex, { matchCount, prefersGraph }: Wanted, width: number): boolean {
-  const cost = width * scannedPerWidth * index.graphs.length + index.unlinkedCount;
-  return width <= widthMax && (prefersGraph || cost < matchCount);
+function isCheap(index: GraphIndex, { matchCount, prefersGraph }: Wanted, ef: number): boolean {
+  const cost = ef * scannedPerEf * index.graphs.length + index.unlinkedCount;
+  return ef <= efMax && (prefersGraph || cost < matchCount);
 }
 
 /** Returns false, with an empty collector, if the caller has to scan. */
@@ -65,30 +65,30 @@ export function* searchGraphs(
   wanted: Wanted,
   collector: Collector,
 ): Work<boolean> {
-  let width = plannedWidth(index, wanted) ?? Number.POSITIVE_INFINITY;
-  for (; isCheap(index, wanted, width); width *= 4) {
-    const found = yield* nearestOfAll(index, query, width);
+  let ef = plannedEf(index, wanted) ?? Number.POSITIVE_INFINITY;
+  for (; isCheap(index, wanted, ef); ef *= 4) {
+    const found = yield* nearestOfAll(index, query, ef);
     const likely = index.firstLabelsOf(found, Math.min(wanted.count + 2, prefetchedMax));
     collector.prefetch?.(likely);
     const usedCount = yield* offerInOrder(index, query, found, collector);
-    // What is wanted lies well within the width, as it would without a filter.
-    if (usedCount * Math.max(1, wanted.ef / wanted.count / 2) <= keptOf(width)) return true;
+    // What is wanted lies well within the ef, as it would without a filter.
+    if (usedCount * Math.max(1, wanted.ef / wanted.count / 2) <= keptOf(ef)) return true;
     collector.clear();
-    if (found.length < width) break;
+    if (found.length < ef) break;
   }
   return false;
 }
 
-function* nearestOfAll(index: GraphIndex, query: GraphQuery, width: number): Work<Near[]> {
+function* nearestOfAll(index: GraphIndex, query: GraphQuery, ef: number): Work<Near[]> {
   const { graphs } = index;
   let all: Near[] = [];
-  for (const graph of graphs) all = all.concat(yield* graph.nearest(query, width));
+  for (const graph of graphs) all = all.concat(yield* graph.nearest(query, ef));
   const isSorted = all.every((near, at) => at === 0 || all[at - 1]!.estimate < near.estimate);
-  if (isSorted) return all.slice(0, keptOf(width));
+  if (isSorted) return all.slice(0, keptOf(ef));
   const sorted = yield* sortInSlices(all, (a, b) => a.estimate - b.estimate || a.node - b.node);
   const isNew = (near: Near, at: number): boolean =>
     near.node !== sorted[at - 1]?.node || near.graph !== sorted[at - 1]!.graph;
-  return sorted.filter(isNew).slice(0, keptOf(width));
+  return sorted.filter(isNew).slice(0, keptOf(ef));
 }
 
 /**

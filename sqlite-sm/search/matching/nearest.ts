@@ -11,7 +11,7 @@ import type { GraphIndex } from '../graph/graph-index.js';
 import {
   type Collector,
   defaultEf,
-  plannedWidth,
+  plannedEf,
   searchGraphs,
   type Wanted,
 } from '../graph/search.js';
@@ -60,9 +60,9 @@ export class NearestMatches implements Collector {
   /** For FT.EXPLAIN, after `add`. */
   get plan(): string {
     const wanted = this.#wanted;
-    const width = wanted && plannedWidth(this.#index!, wanted);
+    const ef = wanted && plannedEf(this.#index!, wanted);
     const count = countOf([...this.#inGraph.values(), ...this.#others]);
-    return `${width === undefined ? 'exact scan' : `graph, EF ${width}`}, about ${count} matches`;
+    return `${ef === undefined ? 'exact scan' : `graph, EF ${ef}`}, about ${count} matches`;
   }
 
   /** They need not be visible. */

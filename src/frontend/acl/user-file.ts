@@ -16,10 +16,10 @@ import {
 } from '../../users/index.js';
 import { exposureProblem } from './exposure.js';
 
-/** `trouble`: what is wrong, with each line, in Redis' words. */
+/** `problem`: what is wrong, with each line, in Redis' words. */
 export type ReadUsers =
   | { readonly users: readonly ListedUser[]; readonly warnings: readonly string[] }
-  | { readonly trouble: string };
+  | { readonly problem: string };
 
 /** It is read in one turn. */
 const fileBytesMax = 16 * 1024 * 1024;
@@ -28,14 +28,14 @@ const fileBytesMax = 16 * 1024 * 1024;
 export function readUserFile(path: string, bind: string, commands: CommandRights): ReadUsers {
   try {
     const { size } = fs.statSync(path);
-    if (size > fileBytesMax) return { trouble: `'${path}' has more than ${fileBytesMax} bytes` };
+    if (size > fileBytesMax) return { problem: `'${path}' has more than ${fileBytesMax} bytes` };
     const read = parseUserFile(fs.readFileSync(path), path, commands);
-    const problem = 'trouble' in read ? undefined : exposureOf(read.users, bind);
-    return problem === undefined ? read : { trouble: `${path}: ${problem}` };
+    const problem = 'problem' in read ? undefined : exposureOf(read.users, bind);
+    return problem === undefined ? read : { problem: `${path}: ${problem}` };
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code === undefined) throw error;
-    return { trouble: `Error loading ACLs, opening file '${path}': ${message}` };
+    return { problem: `Error loading ACLs, opening file '${path}': ${message}` };
   }
 }
 
@@ -58,9 +58,9 @@ export function parseUserFile(text: Buffer, path: string, commands: CommandRight
     else if (users.has(user.name)) problems.push(`${where}: Duplicate user '${user.name}' found`);
     else users.set(user.name, user);
   }
-  if (problems.length > 0) return { trouble: problems.join('. ') };
+  if (problems.length > 0) return { problem: problems.join('. ') };
   // A file that lost its contents would open the server to all, or remove every user.
-  if (users.size === 0) return { trouble: `${path}: the file defines no user` };
+  if (users.size === 0) return { problem: `${path}: the file defines no user` };
   return { users: [...users.values()], warnings };
 }
 

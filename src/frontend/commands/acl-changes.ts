@@ -67,8 +67,8 @@ const readLoad: ReadChange = (context) => {
     );
   }
   const read = readUserFile(aclfile, bind, context.users.commands);
-  if ('trouble' in read) {
-    return `${read.trouble}. WARNING: ACL errors detected, no change to the users was made`;
+  if ('problem' in read) {
+    return `${read.problem}. WARNING: ACL errors detected, no change to the users was made`;
   }
   for (const warning of read.warnings) context.cluster.warn?.(warning);
   return replacingUsers(firstUser(context), read.users);

@@ -41,7 +41,7 @@ export const backupMetrics: readonly Metric[] = [
     name: 'backup_last_status',
     kind: 'text',
     meaning: '`err` if the last attempt at a backup failed, else `ok`. The log has the reason',
-    read: ofBackups((facts) => statusOf(facts?.trouble)),
+    read: ofBackups((facts) => statusOf(facts?.problem)),
   },
   {
     name: 'backup_in_progress',
@@ -73,6 +73,6 @@ export const backupMetrics: readonly Metric[] = [
     name: 'backup_hook_last_status',
     kind: 'text',
     meaning: '`err` if the last run of `backup-hook` failed or took too long, else `ok`',
-    read: ofBackups((facts) => statusOf(facts?.hookTrouble)),
+    read: ofBackups((facts) => statusOf(facts?.hookProblem)),
   },
 ];

@@ -53,12 +53,12 @@ describe('ReadIndexRequests', () => {
     assert.deepEqual(questions.maybeSend('a', 1), { sequence: 2, needsNewerStamp: false });
   });
 
-  for (const trouble of ['its link is lost', 'it hears nothing'] as const) {
-    it(`asks again, by another number, when ${trouble}`, () => {
+  for (const fault of ['its link is lost', 'it hears nothing'] as const) {
+    it(`asks again, by another number, when ${fault}`, () => {
       questions.want(true);
       questions.maybeSend('a', 1);
       questions.want(false);
-      if (trouble === 'its link is lost') questions.onLost();
+      if (fault === 'its link is lost') questions.onLost();
       else for (let tick = 0; tick < 3; tick += 1) questions.onTick(3);
       assert.deepEqual(questions.maybeSend('a', 1), { sequence: 2, needsNewerStamp: true });
       assert.deepEqual(questions.onReply(reply(2, 9, true))?.sequence, 2);

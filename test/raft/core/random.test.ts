@@ -62,7 +62,7 @@ class RandomSchedule {
     this.#slowness = random.pick([0, 0.3, 1])!;
     this.#disorder = random.pick([0, 0.1, 0.5])!;
     this.#heartbeatTicks = random.pick([1, 2])!;
-    const trouble = random.pick([0.2, 1, 3])!;
+    const faultRate = random.pick([0.2, 1, 3])!;
     const hasChanges = random.isTrue(0.5);
     const spares = hasChanges ? random.pick([[], ['7'], ['7', '8', '9']])! : [];
     this.#spares = new Set(spares);
@@ -96,11 +96,11 @@ class RandomSchedule {
       { weight: 4, make: () => this.#beginSnapshot() },
       { weight: 3, make: () => this.#endSnapshot() },
       { weight: 2, make: () => this.#changeDisk() },
-      { weight: 3 * trouble, make: () => this.#lose() },
-      { weight: 2 * trouble, make: () => this.#double() },
-      { weight: 0.6 * trouble, make: () => this.#cut() },
-      { weight: 0.5 * trouble, make: () => this.#loseLink() },
-      { weight: 0.5 * trouble, make: () => this.#crash() },
+      { weight: 3 * faultRate, make: () => this.#lose() },
+      { weight: 2 * faultRate, make: () => this.#double() },
+      { weight: 0.6 * faultRate, make: () => this.#cut() },
+      { weight: 0.5 * faultRate, make: () => this.#loseLink() },
+      { weight: 0.5 * faultRate, make: () => this.#crash() },
       { weight: 1.5, make: () => this.#heal() },
       { weight: 1.5, make: () => this.#restart() },
     ];
@@ -385,7 +385,7 @@ class RandomSchedule {
 }
 
 describe('RaftCore under a random schedule', () => {
-  it('is safe after every input and recovers when the trouble ends [slow]', () => {
+  it('is safe after every input and recovers when the faults end [slow]', () => {
     const { first, last } = chosenSeeds();
     const isTraced = process.env.HOLT_RAFT_TRACE !== undefined;
     const trace = isTraced ? (line: string) => console.log(line) : () => {};

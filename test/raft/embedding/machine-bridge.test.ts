@@ -4,7 +4,7 @@ import os from 'node:os';
 import { join } from 'node:path';
 import { nodeFiles } from '../../../raft/effects/nodejs-files.js';
 import { MachineBridge } from '../../../raft/embedding/machine-bridge.js';
-import { commandRoom, writeCommand } from '../../../raft/embedding/replicated-commands.js';
+import { commandByteLength, writeCommand } from '../../../raft/embedding/replicated-commands.js';
 import type {
   ReplicatedCommand,
   ReplicatedStateMachine,
@@ -14,11 +14,11 @@ import type { CommittedEntry } from '../../../raft/state-machine.js';
 /** A command entry with these texts. */
 function entryOf(index: number, ...texts: string[]): CommittedEntry {
   const commands = texts.map((text) => Buffer.from(text));
-  const payload = Buffer.alloc(commands.reduce((sum, data) => sum + commandRoom(data), 0));
+  const payload = Buffer.alloc(commands.reduce((sum, data) => sum + commandByteLength(data), 0));
   let offset = 0;
   for (const data of commands) {
     writeCommand(payload, offset, data);
-    offset += commandRoom(data);
+    offset += commandByteLength(data);
   }
   return { index, term: 1, kind: 'command', stamp: 1000 + index, payload };
 }

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import {
-  commandRoom,
+  commandByteLength,
   readCommands,
   writeCommand,
 } from '../../../raft/embedding/replicated-commands.js';
 
 function payloadOf(commands: readonly Uint8Array[]): Buffer {
-  const payload = Buffer.alloc(commands.reduce((sum, data) => sum + commandRoom(data), 0));
+  const payload = Buffer.alloc(commands.reduce((sum, data) => sum + commandByteLength(data), 0));
   let offset = 0;
   for (const data of commands) {
     writeCommand(payload, offset, data);
-    offset += commandRoom(data);
+    offset += commandByteLength(data);
   }
   return payload;
 }

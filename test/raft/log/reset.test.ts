@@ -80,7 +80,7 @@ describe('Journal reset', () => {
     assert.deepEqual(readAll(disk, again), entriesOf(6, 7, 3));
   });
 
-  it('begins small again where a segment has to be made: there may be little room', () => {
+  it('begins small again where a segment has to be made: there may be little space', () => {
     for (const isAtStart of [false, true]) {
       const disk = new Disk();
       const options = { maxSegmentFileSize: 8 * 1024 * KiB };

@@ -275,7 +275,7 @@ describe('An honest start', () => {
     server.start({ device, inode, birthMs });
   });
 
-  it('needs no room for the seal', () => {
+  it('needs no space for the seal', () => {
     const server = new Server();
     server.disk.files.isFull = true;
     server.start();

@@ -80,7 +80,7 @@ class World {
       clock: { wallMs: () => 0, monotonicMs: () => 0 },
       membershipAt: (index) => ({ index, voters: [{} as never], learners: [] }),
       whyNot: () => undefined,
-      whyNoRoom: () => undefined,
+      whyNoSpace: () => undefined,
       postponesSnapshot: () => this.isPostponed,
       onEvent: () => {},
     });

@@ -360,11 +360,11 @@ describe('RaftNode: catching up', () => {
   });
 
   it('keeps a bounded part of the log in memory for a follower that is slow or gone [slow]', () => {
-    for (const trouble of ['slow', 'gone'] as const) {
+    for (const fault of ['slow', 'gone'] as const) {
       const cluster = bootCluster();
       const leader = cluster.untilLeader();
       const [follower] = followersOf(cluster, leader);
-      if (trouble === 'gone') follower!.kill();
+      if (fault === 'gone') follower!.kill();
       else {
         follower!.slowPath = '/log/';
         follower!.slowMs = 400;
@@ -376,7 +376,7 @@ describe('RaftNode: catching up', () => {
         kept = Math.max(kept, leader.pool.taken - leader.pool.given);
       }
       // Each small entry keeps a block of 8 KiB: 16 MiB of them, and what is under way.
-      assert(kept < 2_048 + 200, `${kept} blocks for a follower that is ${trouble}`);
+      assert(kept < 2_048 + 200, `${kept} blocks for a follower that is ${fault}`);
     }
   });
 });

@@ -9,7 +9,7 @@ import type { StateMachine } from '../../../raft/state-machine.js';
 class World {
   appliedIndex = 1;
   commitIndex = 1;
-  whyNoRoom: string | undefined;
+  whyNoSpace: string | undefined;
   nowMs = 0;
   written = 0;
   membershipIndex = 0;
@@ -35,7 +35,7 @@ class World {
       commitIndex: () => this.commitIndex,
       membershipAt: (index) => ({ voters: index < this.membershipIndex ? [] : [{}] }) as never,
       whyNot: () => undefined,
-      whyNoRoom: () => this.whyNoRoom,
+      whyNoSpace: () => this.whyNoSpace,
       onTaken: () => {},
       onEvent: (event) => {
         this.said.push(event.kind === 'failed' ? event.error.message : event.kind);
@@ -44,19 +44,19 @@ class World {
   }
 }
 
-describe('Snapshotter without room', () => {
+describe('Snapshotter without free space', () => {
   const message = 'There is no room for a snapshot: it is large';
 
   it('puts a snapshot off, says so, and tries again later', () => {
     const world = new World();
-    world.whyNoRoom = 'it is large';
+    world.whyNoSpace = 'it is large';
     world.snapshotter.maybeTake();
     world.snapshotter.maybeTake();
     assert.deepEqual(world.said, [message], 'told once, and not begun');
     assert.equal(world.snapshotter.status.lastError, message);
     assert.equal(world.snapshotter.status.isTaking, false);
     assert.equal(world.written, 0);
-    world.whyNoRoom = undefined;
+    world.whyNoSpace = undefined;
     world.nowMs = retryMs - 1;
     world.snapshotter.maybeTake();
     assert.equal(world.written, 0);
@@ -68,7 +68,7 @@ describe('Snapshotter without room', () => {
 
   it('tells the caller that asks for one', () => {
     const world = new World();
-    world.whyNoRoom = 'it is large';
+    world.whyNoSpace = 'it is large';
     let heard: Error | undefined;
     world.snapshotter.take((error) => {
       heard = error;

@@ -31,7 +31,7 @@ import {
 
 const chunkCount = 5;
 
-type Ending = 'none yet' | 'installed' | { readonly trouble: string };
+type Ending = 'none yet' | 'installed' | { readonly problem: string };
 
 class Attempt {
   sender: SnapshotSender | undefined;
@@ -167,7 +167,7 @@ class Story {
     this.world.run(10_000);
   }
 
-  /** A transfer without trouble brings everything, and holds nothing in memory afterwards. */
+  /** A transfer without a problem brings everything, and holds nothing in memory afterwards. */
   finish(): Attempt {
     const attempt = this.begin();
     this.run(attempt);
@@ -183,18 +183,18 @@ class Story {
   }
 }
 
-function onlyOnce(onEnded: (ending: Ending) => void): (trouble: string | undefined) => void {
+function onlyOnce(onEnded: (ending: Ending) => void): (problem: string | undefined) => void {
   let isEnded = false;
-  return (trouble) => {
+  return (problem) => {
     assert(!isEnded, 'It ended twice');
     isEnded = true;
-    onEnded(trouble === undefined ? 'installed' : { trouble });
+    onEnded(problem === undefined ? 'installed' : { problem });
   };
 }
 
-function troubles(attempt: Attempt): string[] {
+function problems(attempt: Attempt): string[] {
   return [attempt.senderEnding, attempt.receiverEnding].map((ending) =>
-    typeof ending === 'string' ? ending : ending.trouble,
+    typeof ending === 'string' ? ending : ending.problem,
   );
 }
 
@@ -229,7 +229,7 @@ describe('Snapshot transfer', () => {
         kind === 'chunk' && at === nth ? 'cut' : bytes,
       );
       story.run(first);
-      assert.match(troubles(first).join(), /the connection was lost: it broke/);
+      assert.match(problems(first).join(), /the connection was lost: it broke/);
       assert.deepEqual(story.installed, []);
       story.finish();
     }
@@ -315,7 +315,7 @@ describe('Snapshot transfer', () => {
     story.follower.files.kill(story.world.random);
     first.connections[1].forget();
     assert(story.world.run(10_000, () => first.senderEnding !== 'none yet'));
-    assert.match(troubles(first)[0]!, /the connection was lost/);
+    assert.match(problems(first)[0]!, /the connection was lost/);
     story.world.run(10_000);
     const second = story.begin();
     story.run(second);
@@ -330,7 +330,7 @@ describe('Snapshot transfer', () => {
     assert(story.world.run(10_000, () => first.count('stored') >= 2));
     first.connections[0].forget();
     assert(story.world.run(10_000, () => first.receiverEnding !== 'none yet'));
-    assert.match(troubles(first)[1]!, /the connection was lost/);
+    assert.match(problems(first)[1]!, /the connection was lost/);
     first.sender!.stop('it is no more');
     story.world.run(10_000);
     assert(story.finish().count('chunk') < chunkCount);
@@ -346,7 +346,7 @@ describe('Snapshot transfer', () => {
     });
     story.run(first);
     assert.match(
-      troubles(first)[1]!,
+      problems(first)[1]!,
       /the sender sent a frame "chunk" that was damaged in transit/,
     );
     assert.deepEqual(story.installed, []);
@@ -371,7 +371,7 @@ describe('Snapshot transfer', () => {
     story.leader.files.flip(`${story.snapshot.path}/data.db`, 2 * chunkBytes + 5, 1, 0x80);
     const attempt = story.begin();
     story.run(attempt);
-    assert.match(troubles(attempt)[0]!, /data\.db has changed on disk/);
+    assert.match(problems(attempt)[0]!, /data\.db has changed on disk/);
     assert.deepEqual(story.installed, []);
     story.assertNothingHeld();
   });
@@ -381,7 +381,7 @@ describe('Snapshot transfer', () => {
     story.leader.files.remove(`${story.snapshot.path}/more.db`);
     const attempt = story.begin();
     story.run(attempt);
-    assert.match(troubles(attempt)[0]!, /more\.db cannot be opened/);
+    assert.match(problems(attempt)[0]!, /more\.db cannot be opened/);
     assert.deepEqual(story.installed, []);
   });
 
@@ -393,7 +393,7 @@ describe('Snapshot transfer', () => {
       const attempt = story.begin();
       story.run(attempt);
       const sentence = /the snapshot cannot be stored: .*ENOSPC/;
-      for (const trouble of troubles(attempt)) assert.match(trouble, sentence);
+      for (const problem of problems(attempt)) assert.match(problem, sentence);
       const directory = story.store.receivingDirectory(story.snapshot.manifest);
       assert.deepEqual(story.follower.files.list(directory), []);
       story.assertNothingHeld();
@@ -407,7 +407,7 @@ describe('Snapshot transfer', () => {
     story.refusal = 'everything up to 500 is committed here';
     const attempt = story.begin();
     story.run(attempt);
-    assert.deepEqual(troubles(attempt), [story.refusal, story.refusal]);
+    assert.deepEqual(problems(attempt), [story.refusal, story.refusal]);
     assert.equal(attempt.count('chunk'), 0);
   });
 
@@ -416,7 +416,7 @@ describe('Snapshot transfer', () => {
     story.installRefusal = 'this replica leads';
     const attempt = story.begin();
     story.run(attempt);
-    assert.deepEqual(troubles(attempt), [story.installRefusal, story.installRefusal]);
+    assert.deepEqual(problems(attempt), [story.installRefusal, story.installRefusal]);
   });
 
   it('installs a whole snapshot although the sender is gone', () => {
@@ -425,7 +425,7 @@ describe('Snapshot transfer', () => {
     assert(story.world.run(10_000, () => attempt.receiver!.isComplete));
     attempt.connections[0].cut();
     story.run(attempt);
-    assert.match(troubles(attempt)[0]!, /the connection was lost/);
+    assert.match(problems(attempt)[0]!, /the connection was lost/);
     assert.equal(attempt.receiverEnding, 'installed');
     assertWhole(story.follower, story.installed.at(-1));
   });
@@ -435,10 +435,10 @@ describe('Snapshot transfer', () => {
     const attempt = story.begin((kind, _nth, bytes) => (kind === 'offer' ? bytes : 'swallow'));
     attempt.connections[1].meddle = () => 'swallow';
     story.run(attempt);
-    for (const trouble of troubles(attempt)) {
-      assert.match(trouble, /nothing was heard from the other side for 1[56] s|was lost/);
+    for (const problem of problems(attempt)) {
+      assert.match(problem, /nothing was heard from the other side for 1[56] s|was lost/);
     }
-    assert.match(troubles(attempt).join(), /nothing was heard/);
+    assert.match(problems(attempt).join(), /nothing was heard/);
     story.assertNothingHeld();
   });
 
@@ -486,7 +486,7 @@ describe('Snapshot transfer', () => {
       const { ending, answers } = playSender(story, [
         { kind: 'offer', term: 3, manifest: Buffer.from(text) },
       ]);
-      assert.match(troubleOf(ending), sentence, text);
+      assert.match(problemOf(ending), sentence, text);
       assert.match(answers.at(-1)!, sentence, text);
       assert.equal(story.follower.files.operations, 0, 'nothing was written');
     }
@@ -504,7 +504,7 @@ describe('Snapshot transfer', () => {
       { kind: 'end' },
     ]);
     const sentence = /the snapshot cannot be used: its file "more\.db" is not what/;
-    assert.match(troubleOf(ending), sentence);
+    assert.match(problemOf(ending), sentence);
     assert.match(answers.at(-1)!, sentence);
     assert.equal(story.finish().count('chunk'), chunkCount);
   });
@@ -538,7 +538,7 @@ describe('Snapshot transfer', () => {
       [[offer, { kind: 'end' }, chunk!], /a chunk out of order/],
     ];
     for (const [frames, sentence] of cases) {
-      assert.match(troubleOf(playSender(story, frames).ending), sentence);
+      assert.match(problemOf(playSender(story, frames).ending), sentence);
       assert.deepEqual(story.installed, []);
     }
   });
@@ -559,14 +559,14 @@ describe('Snapshot transfer', () => {
       });
       for (const frame of frames) atFollower.write(encodeFrame(frame), () => {});
       assert(story.world.run(10_000, () => ending !== 'none yet'));
-      assert.match(troubleOf(ending), sentence);
+      assert.match(problemOf(ending), sentence);
     }
   });
 });
 
-function troubleOf(ending: Ending): string {
+function problemOf(ending: Ending): string {
   assert(typeof ending === 'object', `It ended: ${ending}`);
-  return ending.trouble;
+  return ending.problem;
 }
 
 function chunksOf(file: number, bytes: Buffer): TransferFrame[] {

@@ -295,7 +295,7 @@ describe('SnapshotTransfers', () => {
     story.leader.transfers.send(followerId, 3);
     story.until(() => story.leader.sent.length === 1, 'a failure');
     assert.match(story.leader.events.at(-1)!, /failed: it is term 9 here; retrying/);
-    // Not its trouble.
+    // Not its problem.
     assert.deepEqual(story.follower.events, []);
   });
 

@@ -150,8 +150,8 @@ describe('The marker beside live.db', () => {
     });
   }
 
-  it('is as after a kill where there was no room for another one', () => {
-    const { disk } = openDisk(directory, { files: withoutRoom });
+  it('is as after a kill where there was no space for another one', () => {
+    const { disk } = openDisk(directory, { files: withoutSpace });
     disk.close();
     assert(!fs.existsSync(marker()));
     assertDiscarded('there is no marker');
@@ -161,7 +161,7 @@ describe('The marker beside live.db', () => {
       writeFileDurably: (...args) => writeFileDurably(...args),
     };
     const opened = openDisk(directory, { files: filling });
-    ({ writeFileDurably } = withoutRoom);
+    ({ writeFileDurably } = withoutSpace);
     opened.disk.close();
     assert.equal(openDisk(directory).startedFrom, 'live');
   });
@@ -282,7 +282,7 @@ describe('The marker beside live.db', () => {
   });
 });
 
-const withoutRoom: MachineFiles = {
+const withoutSpace: MachineFiles = {
   ...realFiles,
   writeFileDurably() {
     throw new Error('ENOSPC');

@@ -17,7 +17,7 @@ import { ManualTimers, openDisk, querySql, StateModel } from './disk-fixture.js'
 
 const MiB = 1024 * 1024;
 
-describe('Room in live.db', () => {
+describe('Free space in live.db', () => {
   const random = new SeededRandom(1);
   let directory: string;
   let timers: ManualTimers;

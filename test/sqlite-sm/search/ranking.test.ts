@@ -30,7 +30,7 @@ describe('Scores', () => {
     assert.equal(scoresOf(harness, 'blue'), 'c 0.4521');
   });
 
-  // The rarity is ln(1.6) for "red" and ln(8/3) for "fox". BM25 multiplies it by
+  // The IDF is ln(1.6) for "red" and ln(8/3) for "fox". BM25 multiplies it by
   // 2.2 f / (f + 0.3 + 0.3 length), which for "red" is 2.2 / 1.9 in a and 4.4 / 3.5 in b.
   // TFIDF takes log2(2.5), and divides f by the highest frequency or by the length.
   for (const [scorer, query, expected] of [

@@ -105,9 +105,9 @@ describe('The schedule of backups', () => {
       last: { begunMs: startMs, bytes: 4100, durationMs: 1500 },
       ageMs: 10 * minuteMs,
       isInProgress: false,
-      trouble: undefined,
+      problem: undefined,
       failures: 0,
-      hookTrouble: undefined,
+      hookProblem: undefined,
     });
     assert.equal(harness.untilJob(), 50 * 60);
   });
@@ -164,7 +164,7 @@ describe('The schedule of backups', () => {
       return seconds;
     });
     assert.deepEqual(pauses, [0, 5, 10, 20]);
-    const { trouble: problem, failures, ageMs, isInProgress } = harness.schedule.facts;
+    const { problem, failures, ageMs, isInProgress } = harness.schedule.facts;
     assert.deepEqual([problem, failures, ageMs], ['no room', 4, hourMs + 35_000]);
     assert.equal(isInProgress, false);
     assert.equal(harness.errors.length, 4);
@@ -172,12 +172,12 @@ describe('The schedule of backups', () => {
     harness.make('b');
     harness.end();
     assert.deepEqual(
-      [harness.schedule.facts.trouble, harness.schedule.facts.failures],
+      [harness.schedule.facts.problem, harness.schedule.facts.failures],
       [undefined, 4],
     );
     harness.untilJob();
     harness.end('its process has ended');
-    assert.equal(harness.schedule.facts.trouble, 'its process has ended');
+    assert.equal(harness.schedule.facts.problem, 'its process has ended');
     assert.equal(harness.untilJob(), 5);
   });
 
@@ -199,7 +199,7 @@ describe('The schedule of backups', () => {
     const newest = record('b', harness.wallMs - minuteMs);
     harness.job!.onReport({ kind: 'found', newest, hook: undefined });
     harness.end();
-    assert.equal(harness.schedule.facts.trouble, undefined);
+    assert.equal(harness.schedule.facts.problem, undefined);
     assert.equal(harness.untilJob(), 59 * 60);
   });
 
@@ -208,7 +208,7 @@ describe('The schedule of backups', () => {
     harness.untilJob();
     harness.make('a');
     harness.endHook({ name: 'a', trouble: 'code 1' });
-    const { trouble: problem, failures, hookTrouble: hookProblem } = harness.schedule.facts;
+    const { problem, failures, hookProblem } = harness.schedule.facts;
     assert.deepEqual([problem, failures, hookProblem], [undefined, 0, 'code 1']);
     assert.deepEqual([harness.untilJob(), harness.job!.isDue], [5, false]);
     harness.job!.onReport({ kind: 'hookBegun', name: 'a' });
@@ -216,14 +216,14 @@ describe('The schedule of backups', () => {
     assert.deepEqual(harness.errors, ['backup hook failed', 'backup hook failed']);
     assert.equal(harness.untilJob(), 10);
     harness.endHook({ name: 'a' });
-    assert.equal(harness.schedule.facts.hookTrouble, undefined);
+    assert.equal(harness.schedule.facts.hookProblem, undefined);
     assert.deepEqual([harness.untilJob(), harness.job!.isDue], [3585, true]);
   });
 
   it('runs the hook after a restart only if it has not succeeded for the newest backup', () => {
     const restarted = (last: HookOutcome | undefined) => {
       const harness = new Harness(record('b', startMs), { last });
-      return [harness.schedule.facts.hookTrouble, harness.untilJob()];
+      return [harness.schedule.facts.hookProblem, harness.untilJob()];
     };
     assert.deepEqual(restarted({ name: 'b' }), [undefined, 3600]);
     assert.deepEqual(restarted({ name: 'a' }), [undefined, 0]);
@@ -246,7 +246,7 @@ describe('The schedule of backups', () => {
     harness.untilJob();
     harness.job!.onReport({ kind: 'found', newest, hook: undefined });
     harness.endHook({ name: 'a' });
-    assert.equal(harness.schedule.facts.trouble, undefined);
+    assert.equal(harness.schedule.facts.problem, undefined);
   });
 
   it('starts no job after it has stopped', () => {

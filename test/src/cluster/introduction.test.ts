@@ -34,7 +34,7 @@ describe('An introduction', () => {
       [text, 'secret', nonce.replace('0', 'f')],
       [other, 'secret', nonce],
     ] as const) {
-      const { trouble: problem } = readIntroduction(given, [secret], asked) as { trouble: string };
+      const { problem } = readIntroduction(given, [secret], asked) as { problem: string };
       assert.match(
         problem,
         /^it says that it belongs to cluster \w+, and its bus secret differs from/,
@@ -54,10 +54,10 @@ describe('An introduction', () => {
 
   it('that makes no sense is none', () => {
     assert.deepEqual(readIntroduction('PONG', ['secret'], nonce), {
-      trouble: 'it does not identify itself',
+      problem: 'it does not identify itself',
     });
     assert.deepEqual(readIntroduction('{"format":3}', ['secret'], nonce), {
-      trouble: 'it introduces itself in format 3, expected 1 or 2',
+      problem: 'it introduces itself in format 3, expected 1 or 2',
     });
   });
 

@@ -29,7 +29,7 @@ class World {
           };
         },
       },
-      onChange: (isLow, bytes) => this.said.push(`${isLow ? 'low' : 'room'} ${bytes}`),
+      onChange: (isLow, bytes) => this.said.push(`${isLow ? 'low' : 'space'} ${bytes}`),
       onFailed: (error) => this.said.push(error.message),
     });
     this.watch.start();
@@ -66,7 +66,7 @@ describe('The disk watch', () => {
     const world = new World();
     world.answer(1000);
     for (let cycle = 0; cycle < 50; cycle++) for (const bytes of [700, 1000]) world.find(bytes);
-    assert.deepEqual(world.said, ['low 700', 'room 1000', 'low 700']);
+    assert.deepEqual(world.said, ['low 700', 'space 1000', 'low 700']);
     for (let look = 0; look < 30; look++) world.find(1000);
     assert.equal(world.watch.isLow, false);
   });
@@ -103,7 +103,7 @@ describe('The disk watch', () => {
     world.find(900);
     assert.equal(world.watch.isLow, false);
     world.find(800);
-    assert.deepEqual(world.said, ['low 799', 'room 900']);
+    assert.deepEqual(world.said, ['low 799', 'space 900']);
   });
 
   it('takes a changed minimum at the next look, which may be asked for', () => {
@@ -116,7 +116,7 @@ describe('The disk watch', () => {
     world.minFreeBytes = 1;
     world.watch.look();
     world.answer(0);
-    assert.deepEqual(world.said, ['low 500', 'room 0', 'low 0']);
+    assert.deepEqual(world.said, ['low 500', 'space 0', 'low 0']);
   });
 
   it('does not ask again while it is asking', () => {
@@ -140,7 +140,7 @@ describe('The disk watch', () => {
     world.find(1000);
     world.tick();
     world.answer(new Error('gone'));
-    assert.deepEqual(world.said, ['low 1', 'gone', 'room 1000', 'gone']);
+    assert.deepEqual(world.said, ['low 1', 'gone', 'space 1000', 'gone']);
   });
 
   it('is silent when it is stopped', () => {

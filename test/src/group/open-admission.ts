@@ -5,7 +5,7 @@ import { type CapacityOptions, capacityOf } from '../../../src/group/capacity/ca
 
 export function admissionTo(
   log: AdmissionOptions['log'],
-  room: Partial<CapacityOptions> = {},
+  capacityOptions: Partial<CapacityOptions> = {},
   refusalOfScripts: Admission['refusalOfTransaction'] = () => undefined,
 ): Admission {
   return new Admission({
@@ -22,7 +22,7 @@ export function admissionTo(
       memory: { isExhausted: false },
       voters: { fullServer: undefined },
       lengthOf: () => 0,
-      ...room,
+      ...capacityOptions,
     }),
   });
 }

@@ -24,7 +24,7 @@ const commands = new CommandRights([
 ]);
 const hash = 'a'.repeat(64);
 
-describe('rulesTrouble', () => {
+describe('rulesProblem', () => {
   function problem(...rules: string[]): string | undefined {
     return rulesProblem(newUser('ada'), rules, commands);
   }
@@ -188,7 +188,7 @@ describe('Random rules', () => {
   });
 });
 
-describe('nameTrouble', () => {
+describe('nameProblem', () => {
   it('refuses blanks and very long names', () => {
     assert.equal(nameProblem('ada'), undefined);
     assert.match(nameProblem('a b') ?? '', /can't contain spaces or null characters/);

@@ -35,7 +35,7 @@ export function showSilence(reason: string, seconds: number, last: Overview | un
 function problemBox({ id, level, title, detail, quote, advice, command }: Problem): HTMLElement {
   return element(
     'article',
-    { class: `box trouble ${level}`, 'data-key': id },
+    { class: `box problem ${level}`, 'data-key': id },
     element(
       'div',
       {},

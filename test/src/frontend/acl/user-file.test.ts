@@ -12,7 +12,7 @@ const commands = new CommandRights([{ name: 'get', categories: ['@read'] }]);
 describe('A file of users', () => {
   function problem(text: string): string {
     const read = parseUserFile(Buffer.from(text), 'users.acl', commands);
-    return 'trouble' in read ? read.trouble : 'none';
+    return 'problem' in read ? read.problem : 'none';
   }
 
   it('has a user in each line, as ACL LIST shows it or as ACL SETUSER takes it', () => {
@@ -123,10 +123,10 @@ describe('A file of users', () => {
       fs.writeFileSync(path, 'user default on nopass +@all\nuser guest on nopass +get\n');
       assert('users' in readUserFile(path, '127.0.0.1', commands));
       const read = readUserFile(path, '0.0.0.0', commands);
-      assert.match('trouble' in read ? read.trouble : '', /needs a password for the user default$/);
+      assert.match('problem' in read ? read.problem : '', /needs a password for the user default$/);
       const missing = readUserFile(join(directory, 'none'), '127.0.0.1', commands);
       assert.match(
-        'trouble' in missing ? missing.trouble : '',
+        'problem' in missing ? missing.problem : '',
         /^Error loading ACLs, opening file/,
       );
     } finally {

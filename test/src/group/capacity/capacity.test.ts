@@ -14,10 +14,17 @@ describe('Capacity', () => {
   const voters: { fullServer: number | undefined } = { fullServer: undefined };
   let handingOver: HandingOver = 'no';
   const lengthOf = (): number => 60 * MiB;
-  const room = capacityOf({ disk, data, memory, voters, lengthOf, handingOver: () => handingOver });
+  const capacity = capacityOf({
+    disk,
+    data,
+    memory,
+    voters,
+    lengthOf,
+    handingOver: () => handingOver,
+  });
   const ask = (name: string, ...args: (string | Buffer)[]): string | undefined => {
     const words = [name, ...args].map((word) => Buffer.from(word));
-    return room.refusalOf(findCommand(words[0]!)!, 0, words)?.text;
+    return capacity.refusalOf(findCommand(words[0]!)!, 0, words)?.text;
   };
 
   beforeEach(() => {
@@ -48,16 +55,16 @@ describe('Capacity', () => {
   });
 
   it('tells scripts what there is none for, and takes them', () => {
-    assert.equal(room.shortage, shortages.none);
+    assert.equal(capacity.shortage, shortages.none);
     data.isFull = true;
-    assert.equal(room.shortage, shortages.maxmemory);
+    assert.equal(capacity.shortage, shortages.maxmemory);
     assert.equal(ask('EVAL', 'return 1', '0'), undefined);
     disk.isLow = true;
-    assert.equal(room.shortage, shortages.everything);
+    assert.equal(capacity.shortage, shortages.everything);
     assert.equal(ask('EVALSHA', 'f', '0'), undefined);
     disk.isLow = false;
     voters.fullServer = 2;
-    assert.equal(room.shortage, shortages.everything);
+    assert.equal(capacity.shortage, shortages.everything);
   });
 
   it('ends with the memory of another voter, too', () => {
@@ -79,12 +86,12 @@ describe('Capacity', () => {
   });
 
   it('has writes about all keys wait while slots are handed over, but not for long', () => {
-    assert.equal(room.isHandingOver, false);
+    assert.equal(capacity.isHandingOver, false);
     handingOver = 'briefly';
-    assert.equal(room.isHandingOver, true);
+    assert.equal(capacity.isHandingOver, true);
     assert.equal(ask('FLUSHALL'), undefined);
     handingOver = 'long';
-    assert.equal(room.isHandingOver, false);
+    assert.equal(capacity.isHandingOver, false);
     assert.match(ask('FLUSHALL')!, /^TRYAGAIN /);
     assert.equal(ask('SET', 'a', '1'), undefined);
   });
