@@ -3,6 +3,7 @@
 
 import type { Work } from '../../base/work.js';
 import type { Bytes } from '../base/bytes.js';
+import { awaitDocument, keysAfter } from '../base/long-read.js';
 import { Best } from '../base/sorting.js';
 import { GraphColumn, graphQueryOf } from '../contents/graph-column.js';
 import type { Segment } from '../contents/segment.js';
@@ -10,12 +11,11 @@ import type { GraphIndex } from '../graph/graph-index.js';
 import {
   type Collector,
   defaultEf,
-  plannedWidth,
+  plannedEf,
   searchGraphs,
   type Wanted,
 } from '../graph/search.js';
 import type { Nearest } from '../query/syntax.js';
-import { awaitDocument, keysAfter } from '../replica/long-read.js';
 import type { VectorField } from '../schema/definition.js';
 import type { VectorQuery } from '../vectors/distances.js';
 import { seek } from './document-sets.js';
@@ -60,9 +60,9 @@ export class NearestMatches implements Collector {
   /** For FT.EXPLAIN, after `add`. */
   get plan(): string {
     const wanted = this.#wanted;
-    const width = wanted && plannedWidth(this.#index!, wanted);
+    const ef = wanted && plannedEf(this.#index!, wanted);
     const count = countOf([...this.#inGraph.values(), ...this.#others]);
-    return `${width === undefined ? 'exact scan' : `graph, EF ${width}`}, about ${count} matches`;
+    return `${ef === undefined ? 'exact scan' : `graph, EF ${ef}`}, about ${count} matches`;
   }
 
   /** They need not be visible. */

@@ -6,16 +6,16 @@ import { errorReply, okReply, type Reply } from '../../../resp/internal.js';
 import { isFatal } from '../../storage/error-kinds.js';
 import { SearchError } from '../base/errors.js';
 import { Scheduler, type SchedulerOptions, Signal, type Task } from '../base/scheduler.js';
+import { Abort, type SearchHost } from '../documents/host.js';
+import { ValueKeeper } from '../documents/kept-values.js';
 import { ReplicaGraphs, type ReplicaGraphsOptions } from '../graph/replica-graphs.js';
+import { IndexMemory } from '../indexing/index-memory.js';
+import type { IndexerOptions } from '../indexing/indexer.js';
 import { NeedsNewerStamp } from '../matching/visibility.js';
 import { askAgain, packAnswer, type SearchRequest } from '../protocol.js';
 import { Cursors } from './cursors.js';
 import { deleteDocuments, type Propose } from './deletion.js';
 import { backlogLimit, GroupQuery, type QueryEnvironment } from './group-query.js';
-import { Abort, type SearchHost } from './host.js';
-import { IndexMemory } from './index-memory.js';
-import type { IndexerOptions } from './indexer.js';
-import { ValueKeeper } from './kept-values.js';
 import { LocalIndexes } from './local-indexes.js';
 import { SetGraphs } from './set-graphs.js';
 import type { SearchStatistics } from './statistics.js';
@@ -209,7 +209,7 @@ export class SearchEngine {
   /** A two-phase commit is acknowledged before it is applied here, but after it is prepared. */
   *#awaitLocks(): Task {
     const last = this.#host.keyspace.numbers.last;
-    while (this.#host.keyspace.rounds.loans.some(({ number }) => number <= last)) {
+    while (this.#host.keyspace.twoPhase.locks.some(({ number }) => number <= last)) {
       yield this.#environment.progress.wait;
     }
   }
