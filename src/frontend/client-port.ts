@@ -20,7 +20,6 @@ import { Connection, type ConnectionOwner } from './connection/connection.js';
 import { readThroughBuffer } from './connection/read-buffer.js';
 import { Session } from './connection/session.js';
 import type { Dispatcher } from './dispatcher.js';
-import type { SocketThread } from './sockets/socket-thread.js';
 import { type PresentCertificates, type TlsSettings, takeFirstBytes } from './tls/first-bytes.js';
 import type { WaitingConnections } from './waiting-connections.js';
 
@@ -28,8 +27,6 @@ import type { WaitingConnections } from './waiting-connections.js';
 export interface PortThreads {
   /** Applies the options and users that other threads have changed. */
   catchUp(): void;
-  /** The thread for the socket of a new client. Undefined: this one. */
-  chooseThread(): SocketThread | undefined;
 }
 
 export interface ConsoleClient {
@@ -262,8 +259,7 @@ export class ClientPort {
         threads?.catchUp();
         if (raw.destroyed || raw.writableEnded) return true;
         if (from.session.isConsole) return false;
-        const rules = { settings, certificates, users, onRefused, thread: threads?.chooseThread() };
-        return takeFirstBytes(rules, from, raw, first);
+        return takeFirstBytes({ settings, certificates, users, onRefused }, from, raw, first);
       },
       dispatch: (from, args) => this.#dispatcher!.dispatch(from, args),
       batchReads: (from, bytes, length) => this.#dispatcher!.batchReads(from, bytes, length),

@@ -19,8 +19,6 @@ export type {
   ThreadLoad,
 } from './server-context.js';
 export { SnapshotLeases } from './snapshot-leases.js';
-export { hostSockets } from './sockets/hosted-socket.js';
-export { SocketThread } from './sockets/socket-thread.js';
 export { KeyWatch } from './subscriptions/key-watch.js';
 export {
   type CertificateFiles,

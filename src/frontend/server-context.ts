@@ -230,7 +230,7 @@ export interface ThreadLoad {
   readonly busyMs: number;
   /** The groups whose replicas it runs. */
   readonly groups: readonly number[];
-  /** The client sockets that it serves for the main thread. */
+  /** Sockets served for the main thread: 0, except in the vitals of releases up to 0.20. */
   readonly sockets: number;
 }
 

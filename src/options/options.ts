@@ -693,8 +693,8 @@ export const serverOptionTable = {
     min: 0,
     max: 64,
     meaning:
-      'Threads that run groups and serve sockets; 0: threads for groups only, as far as the ' +
-      'cores and the memory allow',
+      'Threads over which several groups are spread; 0: the main thread and one for each group, ' +
+      'as far as the cores and the memory allow',
   },
   'value-memory': {
     type: 'memory',

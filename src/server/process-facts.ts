@@ -51,8 +51,8 @@ export function availableMemoryBytes(): number {
  */
 const filesOfServer = 64;
 const filesOfReplica = 40;
-/** Its event loop, those of its database and check threads, and the passing of sockets. */
-export const filesOfWorker = 16;
+/** Its event loop, and those of its database and check threads. */
+export const filesOfWorker = 14;
 
 /** The most clients that can connect when the process may have this many open files. */
 export function clientsMaxOf(openFilesMax: number, replicaCount: number, threads = 1): number {

@@ -9,9 +9,10 @@ import { memoryShares, memorySharesOf, type ServerOptions } from '../options/ind
 import { cgroupCores } from './cgroup.js';
 import { MemoryRelease } from './memory-release.js';
 import { availableMemoryBytes, memoryBytes, ownMemory } from './process-facts.js';
-import { automaticThreads } from './threads/placement.js';
+import { automaticThreads, bytesOfWorker, bytesOfWorkers } from './threads/placement.js';
 
-const bytesOfWorker = 48 * 1024 * 1024;
+/** The most since the start, because a worker keeps its memory when its group is removed. */
+let mostGroups = 0;
 
 export function warnOfLimit(log: Logger, asked: number, maxclients: number): void {
   const openFiles = nodeDescriptors.max;
@@ -41,7 +42,8 @@ export function limitMemory(
   groupCount: number,
 ): void {
   const limitBytes = availableMemoryBytes();
-  const workerBytes = Math.min(bytesOfWorker * (threads - 1), limitBytes / 2);
+  mostGroups = Math.max(mostGroups, groupCount);
+  const workerBytes = Math.min(bytesOfWorkers(threads, mostGroups), limitBytes / 2);
   Object.assign(memoryShares, memorySharesOf(limitBytes - workerBytes, groupCount));
   // Each thread with a port has its own input budget.
   if (groupCount > 1) memoryShares.inputBytes /= Math.min(threads, groupCount + 1);

@@ -310,13 +310,11 @@ export class Server {
   }
 
   #makeThreads(): ServerThreads {
-    const { identity, options, map, secrets, certificates, log, onFatal } = this.#opened;
+    const { identity, map, secrets, certificates, log, onFatal } = this.#opened;
     const certificateFiles = certificates?.files;
     return new ServerThreads({
       identity,
       state: { ...this.#settings, map, secrets: secrets.values, certificateFiles },
-      // Not with the automatic number of threads (docs/decisions/runtime.md#socket-threads).
-      passesSockets: options.threads > 0,
       process: this.#process,
       view: this.#view,
       cluster: this.#access,
@@ -462,7 +460,7 @@ export class Server {
       options: this.#settings,
       onSettings: (change) => this.#onSettings(change),
       process: this.#process,
-      threads: this.#threads?.forPort(true),
+      threads: this.#threads?.state,
       infoText,
       onEvent: (level, text, fields) => log[level](fields, text),
     });
@@ -528,7 +526,6 @@ export class Server {
     // Both stop at the same time, because a new replica may be waiting for an answer of the
     // metadata group.
     await Promise.all([this.#replicas.stop(), this.#cluster!.stop()]);
-    await this.#threads?.drain();
     this.#messages.stop();
     secrets.stop();
     this.#monitor.close();

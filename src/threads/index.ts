@@ -4,12 +4,4 @@ export { type Caller, Calls, errorOf, type PlainError, plainError } from './call
 export { Channel, type ChannelMemory, channelMemory, type Receiver } from './channel.js';
 export { ChannelConnection } from './channel-connection.js';
 export { ProcessCounter } from './process-counter.js';
-export { copyOf, copyShared } from './ring.js';
 export { SharedState, type StateOrigin, stateOrigin } from './shared-state.js';
-export {
-  canPassSockets,
-  type PassingAddress,
-  receiveSockets,
-  type SocketHandle,
-  SocketSender,
-} from './socket-passing.js';

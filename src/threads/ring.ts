@@ -103,7 +103,7 @@ function sizeOf(length: number): number {
 const loopedBytesMax = 128;
 
 /** Copies from or to shared memory, where `set` goes byte by byte and `fill` calls `memcpy`. */
-export function copyShared(to: Buffer, at: number, from: Buffer, start: number, end: number): void {
+function copyShared(to: Buffer, at: number, from: Buffer, start: number, end: number): void {
   const length = end - start;
   if (length <= loopedBytesMax) for (let i = 0; i < length; i++) to[at + i] = from[start + i]!;
   else to.fill(viewOf(from.buffer, from.byteOffset + start, length), at, at + length);

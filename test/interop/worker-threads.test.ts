@@ -15,7 +15,7 @@ const MiB = 1024 * 1024;
 /** Hash tags of groups 1 and 2. */
 const tags = ['{b}', '{a}'] as const;
 
-// Threads 1 and 2 run the groups of these numbers, and thread 3 serves the base port's sockets.
+// Threads 1 and 2 run the groups of these numbers, and thread 3 is idle.
 describe('A server with four threads and two groups', () => {
   let faults: string;
   let cluster: ClusterUnderTest;
@@ -76,7 +76,7 @@ describe('A server with four threads and two groups', () => {
 
   it('shows what each thread does', async () => {
     const lines = String(await base.call('INFO', 'cpu')).match(/(?<=^thread\d:busy_ms=\d+,).*/gm);
-    const expected = ['=,sockets=0', '=1,sockets=0', '=2,sockets=0', '=,sockets=1'];
+    const expected = ['=,sockets=0', '=1,sockets=0', '=2,sockets=0', '=,sockets=0'];
     assert.deepEqual(
       lines,
       expected.map((rest) => `groups${rest}`),
@@ -160,7 +160,7 @@ describe('A server with four threads and two groups', () => {
       });
     await Promise.all(Array.from({ length: 300 }, (_, at) => leave(at)));
     await eventually('all are closed', async () => {
-      const isAlone = /^thread3:.*sockets=1$/m.test(String(await base.call('INFO', 'cpu')));
+      const isAlone = String(await base.call('CLIENT', 'LIST')).match(/^id=/gm)!.length === 1;
       return isAlone && server.descriptorCount < before + 10;
     });
   });
@@ -210,36 +210,21 @@ describe('A server with four threads and two groups', () => {
     );
   });
 
-  for (const end of ['is written', 'has lost its connection']) {
-    it(`holds a reply until the redirected invalidation on another thread ${end}`, async () => {
-      await server.stop();
-      // New sockets now alternate between threads 1 and 2.
-      await start(3);
-      const clients: RespConnection[] = [];
-      const ids: number[] = [];
-      while (clients.length < 4) {
-        clients.push(await open());
-        ids.push(Number(await clients.at(-1)!.call('CLIENT', 'ID')));
-      }
-      const [listener, writer, observer] = [clients[0]!, clients[1]!, clients[3]!];
-      const key = `${tags[1]}${end}`;
-      await listener.call('SUBSCRIBE', '__redis__:invalidate');
-      assert.equal(await writer.call('CLIENT', 'TRACKING', 'ON', 'REDIRECT', ids[0]!), 'OK');
-      await writer.call('GET', key);
-      await hang();
-      let reply: unknown;
-      const written = writer.call('INCR', key).then((value) => (reply = value));
-      await eventually('it is applied', async () => (await observer.call('GET', key)) === '1');
-      for (let count = 0; count < 5; count++) await observer.call('INCR', `${key}other`);
-      const early = reply;
-      if (end !== 'is written')
-        await Promise.all([observer.call('CLIENT', 'KILL', 'ID', ids[0]!), written]);
+  it('sends a redirected invalidation while the thread of another group hangs', async () => {
+    const listener = await open();
+    const id = Number(await listener.call('CLIENT', 'ID'));
+    const key = `${tags[1]}tracked`;
+    await listener.call('SUBSCRIBE', '__redis__:invalidate');
+    assert.equal(await base.call('CLIENT', 'TRACKING', 'ON', 'REDIRECT', id), 'OK');
+    await base.call('GET', key);
+    await hang();
+    try {
+      assert.equal(await base.call('INCR', key), 1);
+      assert.equal(String(await listener.next()), `message,__redis__:invalidate,${key}`);
+    } finally {
       fs.rmSync(faultPath());
-      assert.deepEqual([early, await written], [undefined, 1]);
-      if (end === 'is written')
-        assert.equal(String(await listener.next()), `message,__redis__:invalidate,${key}`);
-    });
-  }
+    }
+  });
 
   it('stops cleanly with a full ring, and keeps the writes that it acknowledges [slow]', async () => {
     const count = 64;

@@ -11,10 +11,8 @@
 // replies gets no more commands executed, and is finally closed.
 
 import type { Socket } from 'node:net';
-import type { Writable } from 'node:stream';
 import { nodeTimers } from '../../../raft/internal.js';
 import {
-  type ByteSink,
   errorReply,
   okReply,
   type Reply,
@@ -38,20 +36,11 @@ import { type Claim, ExecReply } from './exec-reply.js';
 import { commandInPlace, endInPlace } from './in-place-commands.js';
 import { InputBudget, unreservedBytes } from './input-budget.js';
 import { copyOfRead, type InPlaceReader, readBuffer, readInPlace } from './read-buffer.js';
-import type { PushTarget, Session } from './session.js';
+import type { Session } from './session.js';
 import type { SharedReply } from './shared-reply.js';
 import type { Unfinished } from './steps.js';
 import type { Transaction } from './transaction.js';
 import { UnsentReads } from './unsent-reads.js';
-
-/** A socket of this thread, or a `RemoteSocket`. */
-interface ClientSocket extends Writable {
-  pause(): void;
-  resume(): void;
-  destroySoon(): void;
-  confirmWrites?(): void;
-  writeAfter?(other: Writable): void;
-}
 
 /** Why a command waits. */
 export type HoldReason =
@@ -124,9 +113,9 @@ export class Connection implements ReplyTarget, InPlaceReader {
   readonly flow: ParkedReads;
   readonly session: Session;
   readonly parser = new RequestParser();
-  #socket: ClientSocket;
-  /** Undefined with TLS on this thread, and until the first bytes tell. */
-  #direct: ByteSink | undefined;
+  #socket: Socket;
+  /** Undefined with TLS, and until the first bytes tell. */
+  #direct: DirectWrite | undefined;
   readonly #owner: ConnectionOwner;
   readonly #output = new ReplyBuffer();
   /** Commands under way, oldest first, from #head on. */
@@ -198,7 +187,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
     });
   }
 
-  #listen(socket: ClientSocket): void {
+  #listen(socket: Socket): void {
     socket.on('drain', () => this.#onDrain());
     // The client will send nothing more, but still gets its replies.
     socket.on('end', () => this.#onEnd());
@@ -206,9 +195,8 @@ export class Connection implements ReplyTarget, InPlaceReader {
     socket.on('close', () => this.#onClose());
   }
 
-  /** `socket` replaces the first one: it decrypts, or it is on another thread. */
-  continueOver(socket: ClientSocket, direct?: ByteSink): void {
-    this.#direct = direct;
+  /** The client's commands arrive through `socket`, which decrypts what the first one receives. */
+  continueOver(socket: Socket): void {
     this.#socket = socket;
     this.#listen(socket);
     socket.on('data', (chunk) => this.#onData(chunk));
@@ -379,10 +367,8 @@ export class Connection implements ReplyTarget, InPlaceReader {
     this.#unsentReads.add(pending, pending.tracked!.names);
   }
 
-  sendPushes(before: PushTarget | undefined): void {
-    if (this.#isClosed) return;
-    this.#write();
-    if (before instanceof Connection) before.#socket.writeAfter?.(this.#socket);
+  sendPushes(): void {
+    if (!this.#isClosed) this.#write();
   }
 
   #addPush(shared: SharedReply): void {
@@ -425,7 +411,6 @@ export class Connection implements ReplyTarget, InPlaceReader {
     if (takesCommands) this.session.silentReplies = Number.POSITIVE_INFINITY;
     else this.block(new PendingCommand(this));
     const socket = this.#socket;
-    socket.confirmWrites?.();
     return {
       isClosed: () => socket.destroyed,
       write: (bytes, done) => {

@@ -4,7 +4,6 @@
 import { Buffer } from 'node:buffer';
 import net from 'node:net';
 import { viewOf } from '../../../resp/internal.js';
-import type { SocketHandle } from '../../threads/index.js';
 
 /** As long as what Node.js reads at once without it. */
 export const readBuffer = Buffer.allocUnsafeSlow(64 * 1024);
@@ -47,14 +46,7 @@ export function readInPlace(socket: net.Socket, reader: InPlaceReader): void {
   readerSetters.get(socket)?.(reader);
 }
 
-type SocketInside = net.Socket & { _handle?: (SocketHandle & { useUserBuffer?: unknown }) | null };
-
-/** Leaves a socket that can be destroyed without closing the connection. */
-export function takeHandle(socket: SocketInside): SocketHandle {
-  const handle = socket._handle!;
-  socket._handle = null;
-  return handle;
-}
+type SocketInside = net.Socket & { _handle?: { useUserBuffer?: unknown } | null };
 
 /**
  * Takes over an accepted, paused connection, and returns its new socket. Node.js has the option
@@ -63,12 +55,10 @@ export function takeHandle(socket: SocketInside): SocketHandle {
  */
 export function readThroughBuffer(accepted: SocketInside): net.Socket {
   if (typeof accepted._handle?.useUserBuffer !== 'function') return accepted.resume();
-  const handle = takeHandle(accepted);
+  const handle = accepted._handle;
+  accepted._handle = null;
   accepted.destroy();
-  return socketOf(handle, accepted.allowHalfOpen);
-}
-
-export function socketOf(handle: SocketHandle, allowHalfOpen = true): net.Socket {
+  const { allowHalfOpen } = accepted;
   let reader: InPlaceReader | undefined;
   const options = {
     handle,

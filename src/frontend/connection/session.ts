@@ -19,8 +19,8 @@ export interface PushTarget {
    */
   push(reply: SharedReply, invalidated?: readonly string[] | null): void;
   flush(): void;
-  /** Writes what was pushed, ahead of the next output of `before`. It runs no command. */
-  sendPushes?(before: PushTarget | undefined): void;
+  /** Writes what was pushed, and unlike `flush` runs no command. */
+  sendPushes?(): void;
   /** A part of a command of the client was read, and the reply to the whole is still to come. */
   onPartRead?(tracked: TrackedKeys): void;
   /** From now on the client gets only what is written to the stream. */

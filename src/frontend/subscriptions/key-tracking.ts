@@ -209,9 +209,9 @@ export class KeyTracking {
   }
 
   /** The other connection would be flushed at the end of the turn, after the client's reply. */
-  #sendRedirected({ tracking, client }: Session): void {
+  #sendRedirected({ tracking }: Session): void {
     if (tracking!.redirect !== 0)
-      this.#options.sessionOf(tracking!.redirect)?.client?.sendPushes?.(client);
+      this.#options.sessionOf(tracking!.redirect)?.client?.sendPushes?.();
   }
 
   #notify(names: readonly string[] | 'all', isTold: Audience): void {

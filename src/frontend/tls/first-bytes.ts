@@ -4,19 +4,14 @@
 //   others  ─▶ commands, unless all clients must use TLS
 
 import type { Socket } from 'node:net';
+import type { TLSSocket } from 'node:tls';
 import { onlyTls } from '../../cluster/index.js';
 import type { ServerOptions } from '../../options/index.js';
 import type { Users } from '../../users/index.js';
 import type { Connection } from '../connection/connection.js';
-import type { SocketThread } from '../sockets/socket-thread.js';
 import type { Certificates } from './certificates.js';
 import { handshakeByte } from './client-hello.js';
-import {
-  type ClientCertificate,
-  clientCertificate,
-  handshakeFailure,
-  shakeHands,
-} from './handshakes.js';
+import { certificateProblem, shakeHands } from './handshakes.js';
 
 export type TlsSettings = Pick<ServerOptions, 'tls' | 'tlsAuthClients' | 'tlsAuthClientsUser'>;
 
@@ -29,8 +24,6 @@ export interface TlsRules {
   readonly settings: Readonly<TlsSettings>;
   readonly certificates: PresentCertificates | undefined;
   readonly users: Users;
-  /** The thread that gets the socket. Undefined: it stays on this one. */
-  readonly thread: SocketThread | undefined;
   readonly onRefused: (connection: Connection, reason: string) => void;
 }
 
@@ -41,7 +34,7 @@ export function takeFirstBytes(
   socket: Socket,
   first: Buffer,
 ): boolean {
-  const { settings, certificates, thread } = rules;
+  const { settings, certificates } = rules;
   if (first[0] === handshakeByte) {
     // OpenSSL calls this answer a "wrong version number", which is known to mean: there is no TLS.
     if (certificates === undefined || settings.tls === 'off') {
@@ -49,44 +42,37 @@ export function takeFirstBytes(
     } else startTls(rules, connection, socket, first);
   } else if (settings.tls === 'required' && certificates !== undefined) {
     refuse(rules, connection, onlyTls);
-  } else if (thread === undefined) return false;
-  else void thread.take(connection, socket).then((moved) => moved?.remote.start(first));
+  } else return false;
   return true;
 }
 
 function startTls(rules: TlsRules, connection: Connection, socket: Socket, first: Buffer): void {
-  const { settings, certificates, thread } = rules;
+  const { settings, certificates } = rules;
   const asksForCertificate = settings.tlsAuthClients !== 'no';
-  const onFailed = (error: Error): void =>
-    rules.onRefused(connection, `the TLS handshake failed: ${handshakeFailure(error)}`);
-  if (thread !== undefined) {
-    return void thread.take(connection, socket, { first, asksForCertificate }).then((moved) => {
-      if (moved === undefined) return;
-      if (asksForCertificate) checkCertificate(rules, connection, moved.certificate);
-      moved.remote.start();
-    }, onFailed);
-  }
   const { context } = certificates!.present;
   shakeHands(socket, first, { context, asksForCertificate }, (secured) => {
-    if (secured instanceof Error) return onFailed(secured);
+    if (secured instanceof Error) {
+      // OpenSSL's message puts the places in its own source around the reason.
+      const { reason = secured.message } = secured as { reason?: string };
+      return rules.onRefused(connection, `the TLS handshake failed: ${reason}`);
+    }
     connection.continueOver(secured);
-    if (asksForCertificate) checkCertificate(rules, connection, clientCertificate(secured));
+    if (asksForCertificate) checkCertificate(rules, connection, secured);
   });
 }
 
-function checkCertificate(
-  rules: TlsRules,
-  connection: Connection,
-  { trouble: problem, name }: ClientCertificate,
-): void {
+function checkCertificate(rules: TlsRules, connection: Connection, secured: TLSSocket): void {
   const { tlsAuthClients, tlsAuthClientsUser } = rules.settings;
+  const problem = certificateProblem(secured);
   if (problem === 'missing') {
     if (tlsAuthClients === 'yes')
       refuse(rules, connection, 'this server wants a client certificate');
   } else if (problem !== undefined) {
     refuse(rules, connection, `the client's certificate is not accepted: ${problem}`);
-  } else if (tlsAuthClientsUser === 'CN' && name !== undefined) {
-    nameUser(rules.users, connection, name);
+  } else if (tlsAuthClientsUser === 'CN') {
+    const name: unknown = secured.getPeerCertificate().subject?.CN;
+    // Several common names are a list, which is nobody's name.
+    if (typeof name === 'string') nameUser(rules.users, connection, name);
   }
 }
 

@@ -109,22 +109,3 @@ export function certificateProblem(secured: TLSSocket): 'missing' | string | und
   const { ssl } = secured as unknown as { ssl: { verifyError(): Error | null | undefined } };
   return ssl.verifyError()?.message;
 }
-
-export interface ClientCertificate {
-  /** As `certificateProblem`. */
-  readonly trouble: string | undefined;
-  /** The common name of a valid certificate. */
-  readonly name: string | undefined;
-}
-
-export function clientCertificate(secured: TLSSocket): ClientCertificate {
-  const problem = certificateProblem(secured);
-  const name: unknown = problem === undefined && secured.getPeerCertificate().subject?.CN;
-  // Several common names are a list, which is nobody's name.
-  return { trouble: problem, name: typeof name === 'string' ? name : undefined };
-}
-
-/** OpenSSL's message puts the places in its own source around the reason. */
-export function handshakeFailure(error: Error & { readonly reason?: string }): string {
-  return error.reason ?? error.message;
-}

@@ -170,7 +170,7 @@ export const cpuSection: MetricSection = {
       kind: 'text',
       meaning:
         'For each thread, 0 being the main one: `busy_ms` of its event loop, its `groups`, and ' +
-        'the `sockets` that it serves for the main thread',
+        '`sockets`, which is always 0',
       lines: ({ process }) =>
         (process.threads?.() ?? []).map(({ busyMs, groups, sockets }, thread) => [
           `thread${thread}`,

@@ -4,7 +4,12 @@ import { nodeTimers } from '../../../raft/internal.js';
 import { ClusterView } from '../../cluster/index.js';
 import { serverOf } from '../../datadir/index.js';
 import { startDiskThread } from '../../disk/index.js';
-import type { ProcessFacts } from '../../frontend/index.js';
+import {
+  type CertificateFiles,
+  type Certificates,
+  makeCertificates,
+  type ProcessFacts,
+} from '../../frontend/index.js';
 import { memoryBudget } from '../../group/index.js';
 import { workerExchange } from '../../pubsub/index.js';
 import type { Calls, SharedState } from '../../threads/index.js';
@@ -22,7 +27,6 @@ export function hostReplicas(
   { thread, identity, facts, budget, nameCount }: WorkerData,
   calls: Calls,
   state: SharedState<ServerState>,
-  certificates: ProcessFacts['certificates'],
 ): void {
   startDiskThread();
   const { values } = state;
@@ -47,14 +51,14 @@ export function hostReplicas(
     calls,
     state,
     log,
-    process: { ...own, ...facts, ...services.facts, certificates },
+    process: { ...own, ...facts, ...services.facts, certificates: sharedCertificates(state) },
     events: {
       cluster: { ...services.cluster, ...introducing, warn: (text) => log.warn(text) },
       network,
       watchdog: services.watchdog,
       connect: connectTo({ clusterId, self, view, findReplica, secret, network, log }),
       messages: workerExchange({ calls, nameCount, timers: nodeTimers }),
-      threads: { catchUp: () => state.catchUp(), chooseThread: () => undefined },
+      threads: state,
       onSettings: (change) => state.change(change),
       // This stops the thread at once. The main thread then exits the process.
       onFatal: (error) => die(log, error, `exiting: ${error.message}`),
@@ -70,4 +74,17 @@ export function hostReplicas(
   };
   state.onChange({});
   tuneV8WhenBusy(() => true);
+}
+
+/** Made from the files that the main thread has read and checked. */
+function sharedCertificates({ values }: SharedState<ServerState>): ProcessFacts['certificates'] {
+  if (values.certificateFiles === undefined) return undefined;
+  const made = new WeakMap<CertificateFiles, Certificates>();
+  return {
+    get present() {
+      const files = values.certificateFiles!;
+      if (!made.has(files)) made.set(files, makeCertificates(values, files));
+      return made.get(files)!;
+    },
+  };
 }

@@ -1,13 +1,14 @@
 // How many threads a server has, and what each of them does. Thread 0 is the main thread.
 
-import type { ThreadLoad } from '../../frontend/index.js';
-
 const MiB = 1024 * 1024;
 /** This keeps the threads' own memory below a tenth. */
 const bytesPerThread = 1024 * MiB;
 /** With fewer, the extra work of passing requests between threads outweighs the gain. */
 const coresMin = 4;
 const threadsMax = 64;
+export const bytesOfWorker = 48 * MiB;
+/** A worker that has never had a replica has not loaded the code for one. */
+const bytesOfIdleWorker = 10 * MiB;
 
 export interface Machine {
   readonly cores: number;
@@ -15,9 +16,8 @@ export interface Machine {
 }
 
 /**
- * The main thread and one for each group, but none for sockets
- * (docs/decisions/runtime.md#socket-threads). A quarter of the cores is left to SQLite, log writes
- * and garbage collection.
+ * The main thread and one for each group. A quarter of the cores is left to SQLite, log writes and
+ * garbage collection.
  */
 export function automaticThreads({ cores, memoryBytes }: Machine, groupCount: number): number {
   if (cores < coresMin || groupCount <= 1) return 1;
@@ -34,15 +34,9 @@ export function threadForReplica(replicaCounts: readonly number[], groupCount: n
   return Math.max(0, replicaCounts.indexOf(Math.min(...replicaCounts), 1));
 }
 
-/**
- * For a new client of a port on the main thread. Workers with replicas help only the base port,
- * and only if no worker is without one. Undefined: the socket stays where it is.
- */
-export function workerForSocket<Worker extends Pick<ThreadLoad, 'groups' | 'sockets'>>(
-  workers: readonly Worker[],
-  isBasePort: boolean,
-): Worker | undefined {
-  const free = workers.filter(({ groups }) => groups.length === 0);
-  const candidates = free.length === 0 && isBasePort ? workers : free;
-  return candidates.toSorted((one, other) => one.sockets - other.sockets)[0];
+/** The memory to set aside for the workers, which get replicas as `threadForReplica` says. */
+export function bytesOfWorkers(threads: number, groupCount: number): number {
+  const workers = threads - 1;
+  const used = groupCount === 1 ? 0 : Math.min(workers, groupCount);
+  return used * bytesOfWorker + (workers - used) * bytesOfIdleWorker;
 }

@@ -1,30 +1,19 @@
 // The worker threads of a server with `threads` above 1 (../../threads/README.md).
 
-import {
-  nodeClock,
-  nodeDescriptors,
-  nodeFiles,
-  nodeTimers,
-  type Watchdog,
-} from '../../../raft/internal.js';
+import { nodeClock, nodeFiles, nodeTimers, type Watchdog } from '../../../raft/internal.js';
 import { trimAllocator } from '../../../sqlite-sm/internal.js';
 import type { ClusterView } from '../../cluster/index.js';
 import type { Identity } from '../../datadir/index.js';
-import {
-  type PortThreads,
-  type ProcessFacts,
-  SocketThread,
-  type ThreadLoad,
-} from '../../frontend/index.js';
+import type { ProcessFacts, ThreadLoad } from '../../frontend/index.js';
 import { ApplyingNote, type Logger, memoryBudget, SharedBudget } from '../../group/index.js';
 import type { SettingsChange } from '../../options/index.js';
 import { joinForWorker, type MessageExchange } from '../../pubsub/index.js';
-import { canPassSockets, channelMemory, SharedState, stateOrigin } from '../../threads/index.js';
+import { channelMemory, SharedState, stateOrigin } from '../../threads/index.js';
 import type { RunningReplica } from '../replica/replica.js';
 import type { ReplicaConfig, ReplicaEvents } from '../replica/replica-config.js';
 import { startReplica } from '../replica/start-replica.js';
 import { keepAlive } from './keep-alive.js';
-import { threadForReplica, workerForSocket } from './placement.js';
+import { threadForReplica } from './placement.js';
 import {
   type ServerState,
   type ServerStatus,
@@ -40,8 +29,6 @@ import { hungMs, WorkerHandle } from './worker-handle.js';
 export interface ServerThreadsOptions extends Services {
   readonly identity: Identity;
   readonly state: ServerState;
-  /** Otherwise the workers only run groups. */
-  readonly passesSockets: boolean;
   readonly process: ProcessFacts;
   readonly view: ClusterView;
   readonly messages: MessageExchange;
@@ -110,28 +97,16 @@ export class ServerThreads {
   }
 
   async start(): Promise<void> {
-    const { identity, log, state, passesSockets } = this.#options;
+    const { identity, log, state } = this.#options;
     // Replicas start one after the other, so their threads load the code for them beforehand.
     const hosts =
       state.map.groups.length === 1 ? [] : this.#workers.slice(0, identity.replicas.length);
-    await Promise.all([this.drain(), ...hosts.map((worker) => worker.hostReplicas())]);
+    const started = this.#workers.map(({ calls }) => calls.to<WorkerCalls>().call('ping'));
+    await Promise.all([...started, ...hosts.map((worker) => worker.hostReplicas())]);
     // Parsing that code leaves about 10 MB of free pages per thread.
     trimAllocator();
-    if (passesSockets) await this.#openSocketThreads();
     nodeTimers.every(statusMs, () => this.#checkWorkers());
     log.info({ threads: state.threads }, 'threads started');
-  }
-
-  async #openSocketThreads(): Promise<void> {
-    try {
-      for (const each of this.#workers) each.socketThread = await SocketThread.open(each.calls);
-    } catch (error) {
-      const { message: reason } = error as Error;
-      this.#options.log[canPassSockets ? 'warn' : 'info'](
-        { reason },
-        'cannot pass sockets to other threads: they only run groups',
-      );
-    }
   }
 
   /**
@@ -145,11 +120,6 @@ export class ServerThreads {
     nodeTimers.after(hungMs, () => nodeTimers.every(statusMs, check));
   }
 
-  /** Resolves when the workers have handled all that was sent to them. */
-  async drain(): Promise<void> {
-    await Promise.all(this.#workers.map(({ calls }) => calls.to<WorkerCalls>().call('ping')));
-  }
-
   collectGarbage(): void {
     for (const { calls, isBlocked } of this.#workers) {
       if (!isBlocked) calls.to<WorkerCalls>().notify('collectGarbage');
@@ -161,7 +131,7 @@ export class ServerThreads {
   }
 
   get workerLoads(): readonly ThreadLoad[] {
-    return this.#workers.map(({ busyMs, groups, sockets }) => ({ busyMs, groups, sockets }));
+    return this.#workers.map(({ busyMs, groups }) => ({ busyMs, groups, sockets: 0 }));
   }
 
   get workerStalls(): readonly Stalls[] {
@@ -174,18 +144,6 @@ export class ServerThreads {
 
   groupsOn(thread: number): readonly number[] {
     return this.#options.groups().filter((group) => this.#placed.get(group)?.thread === thread);
-  }
-
-  /** For a port on the main thread. */
-  forPort(isBasePort: boolean): PortThreads {
-    return {
-      catchUp: () => this.state.catchUp(),
-      chooseThread: () => {
-        if (!nodeDescriptors.hasRoomFor('client')) return undefined;
-        const responsive = this.#workers.filter(({ isBlocked }) => !isBlocked);
-        return workerForSocket(responsive, isBasePort)?.socketThread;
-      },
-    };
   }
 
   async startReplica(
@@ -205,7 +163,7 @@ export class ServerThreads {
   }
 
   async #startOn(thread: number, config: ReplicaConfig, log: Logger, events: ReplicaEvents) {
-    if (thread === 0) return startReplica(config, log, { ...events, threads: this.forPort(false) });
+    if (thread === 0) return startReplica(config, log, { ...events, threads: this.state });
     const worker = this.#workers[thread - 1]!;
     await worker.hostReplicas();
     void worker.exchangeStatus(this.#status());

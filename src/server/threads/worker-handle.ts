@@ -2,7 +2,6 @@
 
 import { Worker } from 'node:worker_threads';
 import { nodeDescriptors, nodeTimers } from '../../../raft/internal.js';
-import type { SocketThread, ThreadLoad } from '../../frontend/index.js';
 import { Calls, Channel, errorOf } from '../../threads/index.js';
 import { filesOfWorker } from '../process-facts.js';
 import type { ReplicaConfig, ReplicaEvents } from '../replica/replica-config.js';
@@ -26,10 +25,8 @@ export interface WorkerHandleOptions {
   readonly onFatal: (error: Error) => void;
 }
 
-export class WorkerHandle implements ThreadLoad {
+export class WorkerHandle {
   readonly calls: Calls;
-  /** Undefined where sockets cannot be passed. */
-  socketThread: SocketThread | undefined;
   stalls: Stalls = { count: 0, totalMs: 0 };
   readonly #options: WorkerHandleOptions;
   readonly #worker: Worker;
@@ -48,7 +45,7 @@ export class WorkerHandle implements ThreadLoad {
       memory: data.channel,
       side: 0,
       wakePeer: () => worker.postMessage(0),
-      // Replies do not wait for the rest of the turn, which may hold a long command.
+      // Requests do not wait for the rest of the turn, which may hold a long command.
       defer: (flush) => process.nextTick(flush),
       timers: nodeTimers,
       beforeRecord: catchUp,
@@ -69,10 +66,6 @@ export class WorkerHandle implements ThreadLoad {
 
   get groups(): readonly number[] {
     return this.#options.groups();
-  }
-
-  get sockets(): number {
-    return this.socketThread?.count ?? 0;
   }
 
   get busyMs(): number {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import {
   automaticThreads,
+  bytesOfWorkers,
   threadForReplica,
-  workerForSocket,
 } from '../../../src/server/threads/placement.js';
 
 const GiB = 2 ** 30;
@@ -15,7 +15,7 @@ describe('The placement on threads', () => {
     assert.equal(automaticThreads({ ...large, memoryBytes: GiB / 4 }, 12), 1);
   });
 
-  it('adds none for sockets', () => {
+  it('adds one for each of several groups', () => {
     assert.deepEqual([automaticThreads(large, 1), automaticThreads(large, 3)], [1, 4]);
   });
 
@@ -30,11 +30,9 @@ describe('The placement on threads', () => {
     assert.equal(threadForReplica([0, 0, 0], 1), 0);
   });
 
-  it('gives sockets to workers without replicas, if there are any', () => {
-    const hosting = { groups: [1], sockets: 0 };
-    const free = [9, 8].map((sockets) => ({ groups: [], sockets }));
-    assert.equal(workerForSocket([hosting, ...free], true), free[1]);
-    assert.equal(workerForSocket([hosting], true), hosting);
-    assert.equal(workerForSocket([hosting], false), undefined);
+  it('sets little memory aside for workers that get no group', () => {
+    const byGroups = [1, 2, 3, 9].map((groups) => bytesOfWorkers(4, groups) / 2 ** 20);
+    assert.deepEqual(byGroups, [30, 106, 144, 144]);
+    assert.equal(bytesOfWorkers(1, 9), 0);
   });
 });

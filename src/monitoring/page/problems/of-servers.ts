@@ -193,7 +193,9 @@ const rules: readonly Rule[] = [
     applies: (_, { activity }) => Math.max(...(activity?.threadShares ?? [])) >= saturated,
     title: (servers) => `A thread is the bottleneck on ${servers}`,
     detail: busiestThread,
-    advice: 'Raise threads if cores are free, or add groups. docs/threads.md says which helps.',
+    advice:
+      'Raise threads if it runs several groups and cores are free. Otherwise add groups, or ' +
+      'spread clients over the servers. docs/threads.md says which helps.',
   },
 ];
 

@@ -281,7 +281,7 @@ describe('A base port with the leader in its process', () => {
       const monitor = proxy.client();
       assert.equal(monitor.ask('MONITOR'), '+OK');
       assert.equal(client.ask('GET a', 'GET b'), '$1 1 $1 2');
-      monitor.session.client!.sendPushes!(undefined);
+      monitor.session.client!.sendPushes!();
       assert.match(monitor.take(), /"a".*"b"/);
     });
 
