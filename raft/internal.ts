@@ -2,6 +2,12 @@
 // Those of index.ts are public as `holt/raft`, and must keep working.
 
 export { crc32 } from './crc32.js';
+export {
+  DirectWrite,
+  onTlsError,
+  readIntoBuffer,
+  verificationError,
+} from './effects/nodejs-internals.js';
 export { isThreadSaturated } from './effects/nodejs-saturation.js';
 export { type Entry, entryRowBytes, readEntryRow, writeEntryRow } from './entry.js';
 export { rejoinAdvice } from './errors.js';

@@ -297,6 +297,15 @@ describe('Architecture', () => {
     }
   });
 
+  it('one file uses the internals of Node.js', () => {
+    const internals = /\b(_handle|_tlsError|_(read|writ)ableState|verifyError|process\.binding)\b/;
+    assert.deepEqual(
+      sources.filter(({ code }) => internals.test(code)).map(({ path }) => path),
+      ['raft/effects/nodejs-internals.ts'],
+      'Move the use into that file, with a fallback',
+    );
+  });
+
   it('code asks for features, and the table of apply versions has no others', () => {
     const table = 'sqlite-sm/base/versions.ts';
     const comparison =

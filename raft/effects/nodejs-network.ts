@@ -4,8 +4,12 @@ import net from 'node:net';
 import type { Connection, Listener, Network } from './effects.js';
 import { nodeTimers } from './nodejs.js';
 import { nodeDescriptors } from './nodejs-descriptors.js';
+import { readIntoBuffer } from './nodejs-internals.js';
 import { peerLookup } from './nodejs-names.js';
-import { reuseReadBuffer } from './nodejs-read-buffer.js';
+
+/** A record of TLS, and what Node.js reads at once without TLS. */
+const encryptedPieceBytes = 16 * 1024;
+const plainPieceBytes = 64 * 1024;
 
 interface Address {
   readonly host: string;
@@ -106,8 +110,21 @@ export class NodeConnection implements Connection {
     this.#socket.on('data', callback);
   }
 
+  /**
+   * Otherwise Node.js allocates memory for each piece and passes it through a stream. With the
+   * short pieces of TLS, that is most of what encryption costs the receiver.
+   */
   reuseChunks(): void {
-    reuseReadBuffer(this.#socket);
+    const socket = this.#socket;
+    const buffer = Buffer.allocUnsafeSlow(
+      'encrypted' in socket ? encryptedPieceBytes : plainPieceBytes,
+    );
+    readIntoBuffer(socket, buffer, (length) => {
+      const chunk = buffer.subarray(0, length);
+      // What the stream still holds has to come first.
+      if (socket.readableLength > 0 || !socket.readableFlowing) socket.push(Buffer.from(chunk));
+      else socket.emit('data', chunk);
+    });
   }
 
   onClose(callback: (reason: string) => void): void {

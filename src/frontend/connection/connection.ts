@@ -11,7 +11,7 @@
 // replies gets no more commands executed, and is finally closed.
 
 import type { Socket } from 'node:net';
-import { nodeTimers } from '../../../raft/internal.js';
+import { DirectWrite, nodeTimers } from '../../../raft/internal.js';
 import {
   errorReply,
   okReply,
@@ -31,7 +31,6 @@ import {
 import { limits, memoryShares } from '../../options/index.js';
 import type { ByteStream } from '../rdb-transfer.js';
 import { invalidationOf } from './client-tracking.js';
-import { DirectWrite } from './direct-write.js';
 import { type Claim, ExecReply } from './exec-reply.js';
 import { commandInPlace, endInPlace } from './in-place-commands.js';
 import { InputBudget, unreservedBytes } from './input-budget.js';

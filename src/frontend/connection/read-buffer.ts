@@ -2,7 +2,8 @@
 // and passes the bytes through a stream, which takes a sixth of the time of a short command.
 
 import { Buffer } from 'node:buffer';
-import net from 'node:net';
+import type net from 'node:net';
+import { readIntoBuffer } from '../../../raft/internal.js';
 import { viewOf } from '../../../resp/internal.js';
 
 /** As long as what Node.js reads at once without it. */
@@ -46,35 +47,15 @@ export function readInPlace(socket: net.Socket, reader: InPlaceReader): void {
   readerSetters.get(socket)?.(reader);
 }
 
-type SocketInside = net.Socket & { _handle?: { useUserBuffer?: unknown } | null };
-
-/**
- * Takes over an accepted, paused connection, and returns its new socket. Node.js has the option
- * `onread` for connections that it opens, and none for those that it accepts: only a socket that is
- * made from the handle can have it.
- */
-export function readThroughBuffer(accepted: SocketInside): net.Socket {
-  if (typeof accepted._handle?.useUserBuffer !== 'function') return accepted.resume();
-  const handle = accepted._handle;
-  accepted._handle = null;
-  accepted.destroy();
-  const { allowHalfOpen } = accepted;
+/** Starts to read an accepted, paused socket. It emits `data` until `readInPlace` is called. */
+export function readThroughBuffer(socket: net.Socket): net.Socket {
   let reader: InPlaceReader | undefined;
-  const options = {
-    handle,
-    allowHalfOpen,
-    onread: {
-      buffer: readBuffer,
-      callback(length: number): boolean {
-        if (reader === undefined) socket.emit('data', copyOfRead(0, length));
-        else reader.onRead(length);
-        return true;
-      },
-    },
-  };
-  const socket = new net.Socket(options as net.SocketConstructorOpts);
+  readIntoBuffer(socket, readBuffer, (length) => {
+    if (reader === undefined) socket.emit('data', copyOfRead(0, length));
+    else reader.onRead(length);
+  });
   readerSetters.set(socket, (given) => {
     reader = given;
   });
-  return socket;
+  return socket.resume();
 }

@@ -4,6 +4,7 @@
 
 import type { Socket } from 'node:net';
 import { type SecureContext, TLSSocket } from 'node:tls';
+import { onTlsError, verificationError } from '../../../raft/internal.js';
 import { receiveHello } from './client-hello.js';
 
 const turnMs = 1;
@@ -90,8 +91,7 @@ function begin(socket: Socket, options: HandshakeOptions, done: Done): void {
     if (secured.getProtocol() === 'TLSv1.2') secured.disableRenegotiation();
     end();
   });
-  // Node.js emits this one for what goes wrong in TLS, also later, when it emits no `error` for it.
-  secured.on('_tlsError', (error: Error) => {
+  onTlsError(secured, (error) => {
     end(error);
     secured.destroy();
   });
@@ -106,6 +106,5 @@ function begin(socket: Socket, options: HandshakeOptions, done: Done): void {
 /** Why the certificate of a client does not count; undefined when it does. */
 export function certificateProblem(secured: TLSSocket): 'missing' | string | undefined {
   if (secured.getPeerX509Certificate() === undefined) return 'missing';
-  const { ssl } = secured as unknown as { ssl: { verifyError(): Error | null | undefined } };
-  return ssl.verifyError()?.message;
+  return verificationError(secured);
 }
