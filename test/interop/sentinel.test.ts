@@ -1,6 +1,7 @@
 // Base ports as Redis Sentinels: the replies, who may ask, and what is told when a server is lost.
 
 import assert from 'node:assert/strict';
+import { Redis } from 'ioredis';
 import { ClusterUnderTest, type ServerUnderTest } from './cluster-under-test.js';
 import { eventually } from './eventually.js';
 import { plain, RespConnection } from './resp-connection.js';
@@ -208,6 +209,35 @@ describe('Base ports as Sentinels', () => {
     assert.equal(lost?.flags, 's_down,slave');
     await master.start();
   });
+
+  for (const fault of ['killed', 'frozen']) {
+    it(`moves ioredis with failoverDetector away from a master that is ${fault}`, async () => {
+      const client = new Redis({
+        sentinels: others.map(({ basePort }) => ({ host: '127.0.0.1', port: basePort })),
+        name: 'mymaster',
+        failoverDetector: true,
+        updateSentinels: false,
+        // So that it asks for the master during the election.
+        retryStrategy: () => 10,
+        disconnectTimeout: 100,
+      }).on('error', () => {});
+      await new Promise((resolve) => client.once('failoverSubscribed', resolve));
+      await client.ping();
+      if (fault === 'killed') await master.kill9();
+      else master.pause();
+      try {
+        await eventually('it has moved or given up', () => {
+          const hasMoved = others.some(({ basePort }) => basePort === client.stream.remotePort);
+          return hasMoved || client.status === 'end';
+        });
+        assert.equal(await client.ping(), 'PONG');
+      } finally {
+        client.disconnect();
+        if (fault === 'killed') await master.start();
+        else master.resume();
+      }
+    });
+  }
 
   it('names the next master before it stops', async () => {
     const listener = await open(master, 'SUBSCRIBE', '+switch-master');

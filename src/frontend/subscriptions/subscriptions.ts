@@ -29,6 +29,11 @@ interface Subscribers {
   readonly sessions: Set<Session>;
 }
 
+interface OwnMessage extends Message {
+  /** Selects among the subscribers of the channel. Those of patterns get it in any case. */
+  readonly isFor?: (session: Session) => boolean;
+}
+
 /** In the unit of `PacedQueue`: the work for a name besides its bytes, and for a match. */
 const workOfName = 32;
 const workOfMatch = 200;
@@ -175,7 +180,7 @@ export class Subscriptions implements ExchangePort {
   }
 
   /** The same for a message of this port itself, whose channel may be reserved. */
-  deliverOwn(message: Message, done: (receivers: number) => void = ignore): void {
+  deliverOwn(message: OwnMessage, done: (receivers: number) => void = ignore): void {
     const { channel, text, isSharded } = message;
     const patterns = this.#subscribers.pattern;
     const workOfPattern = workOfName + text.length / 64;
@@ -183,7 +188,7 @@ export class Subscriptions implements ExchangePort {
       ? 0
       : patterns.size * workOfPattern + this.#retriedBytes * channel.length;
     if (!this.#queue.admits(work)) {
-      const copy = { channel: Buffer.from(channel), text: Buffer.from(text), isSharded };
+      const copy = { ...message, channel: Buffer.from(channel), text: Buffer.from(text) };
       const byteLength = channel.length + text.length + jobBytes;
       return this.#queue.add(this.#deliverInSlices(copy, done), byteLength);
     }
@@ -195,7 +200,7 @@ export class Subscriptions implements ExchangePort {
     done(count);
   }
 
-  *#deliverInSlices(message: Message, done: (receivers: number) => void): Job {
+  *#deliverInSlices(message: OwnMessage, done: (receivers: number) => void): Job {
     const { channel, text, isSharded } = message;
     let count = this.#sendToChannel(message);
     yield count * workOfMatch;
@@ -207,19 +212,24 @@ export class Subscriptions implements ExchangePort {
     done(count);
   }
 
-  #sendToChannel({ channel, text, isSharded }: Message): number {
+  #sendToChannel({ channel, text, isSharded, isFor }: OwnMessage): number {
     const all = this.#subscribers[isSharded ? 'shard' : 'channel'];
     const subscribers = all.get(channel.toString('latin1'));
     if (subscribers === undefined) return 0;
     const kind = isSharded ? 'smessage' : 'message';
-    return this.#send(subscribers, pushReply([kind, subscribers.name, text]));
+    const { name, sessions } = subscribers;
+    const receivers = isFor === undefined ? sessions : new Set([...sessions].filter(isFor));
+    return this.#send(receivers, pushReply([kind, name, text]));
   }
 
   #sendToPattern(subscribers: Subscribers, { channel, text }: Message): number {
-    return this.#send(subscribers, pushReply(['pmessage', subscribers.name, channel, text]));
+    return this.#send(
+      subscribers.sessions,
+      pushReply(['pmessage', subscribers.name, channel, text]),
+    );
   }
 
-  #send({ sessions }: Subscribers, reply: Reply): number {
+  #send(sessions: ReadonlySet<Session>, reply: Reply): number {
     const shared = new SharedReply(reply);
     for (const { client } of sessions) {
       if (client === undefined) continue;
