@@ -4,6 +4,7 @@
 
 import type { Socket } from 'node:net';
 import { type SecureContext, TLSSocket } from 'node:tls';
+import { onTlsError, verificationError } from '../../../raft/internal.js';
 import { receiveHello } from './client-hello.js';
 
 const turnMs = 1;
@@ -90,8 +91,7 @@ function begin(socket: Socket, options: HandshakeOptions, done: Done): void {
     if (secured.getProtocol() === 'TLSv1.2') secured.disableRenegotiation();
     end();
   });
-  // Node.js emits this one for what goes wrong in TLS, also later, when it emits no `error` for it.
-  secured.on('_tlsError', (error: Error) => {
+  onTlsError(secured, (error) => {
     end(error);
     secured.destroy();
   });
@@ -106,25 +106,5 @@ function begin(socket: Socket, options: HandshakeOptions, done: Done): void {
 /** Why the certificate of a client does not count; undefined when it does. */
 export function certificateProblem(secured: TLSSocket): 'missing' | string | undefined {
   if (secured.getPeerX509Certificate() === undefined) return 'missing';
-  const { ssl } = secured as unknown as { ssl: { verifyError(): Error | null | undefined } };
-  return ssl.verifyError()?.message;
-}
-
-export interface ClientCertificate {
-  /** As `certificateProblem`. */
-  readonly trouble: string | undefined;
-  /** The common name of a valid certificate. */
-  readonly name: string | undefined;
-}
-
-export function clientCertificate(secured: TLSSocket): ClientCertificate {
-  const problem = certificateProblem(secured);
-  const name: unknown = problem === undefined && secured.getPeerCertificate().subject?.CN;
-  // Several common names are a list, which is nobody's name.
-  return { trouble: problem, name: typeof name === 'string' ? name : undefined };
-}
-
-/** OpenSSL's message puts the places in its own source around the reason. */
-export function handshakeFailure(error: Error & { readonly reason?: string }): string {
-  return error.reason ?? error.message;
+  return verificationError(secured);
 }
