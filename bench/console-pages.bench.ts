@@ -3,31 +3,31 @@
 //
 //   node dist/bench/console-pages.bench.js [elements] [base port]
 
-import { execFileSync, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import fs from 'node:fs';
-import os from 'node:os';
+import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { Redis } from 'ioredis';
 import { chromium, type Page } from 'playwright-core';
 import { holtProgram } from '../cluster-scripts/local-cluster.js';
-import { atEnd } from './cleanup.js';
 import { median } from './median.js';
+import { MeasuredServer } from './search/measured-server.js';
 
 const batch = 1000;
 const rounds = 9;
 /** In the databases 1 and 2. */
 const counts = [batch, Number(process.argv[2] ?? 1_000_000)];
 const port = Number(process.argv[3] ?? 7000);
+const root = join(import.meta.dirname, '../..');
+const { client, directory: cwd } = await MeasuredServer.holt(port, root, `--http-port=${port + 2}`);
 
 async function fill(db: number, count: number): Promise<void> {
-  const client = new Redis({ port, db, host: '127.0.0.1' });
+  await client.call('SELECT', String(db));
   for (let first = 0; first < count; first += batch) {
     const pairs = Array.from({ length: batch }, (_, at) => [`key:${first + at}`, 'value']).flat();
-    await Promise.all([client.mset(pairs), client.hset('hash', pairs)]);
+    await client.pipeline([
+      ['MSET', ...pairs],
+      ['HSET', 'hash', ...pairs],
+    ]);
   }
-  client.disconnect();
 }
 
 /** From a change of the database until the region has rows again. */
@@ -44,14 +44,6 @@ function showMs(page: Page, route: string, region: string): Promise<number> {
   })`);
 }
 
-const cwd = fs.mkdtempSync(join(os.tmpdir(), 'holt-console-'));
-const start = [holtProgram, 'start', `--port=${port}`, `--http-port=${port + 2}`];
-const server = spawn(process.execPath, start, { cwd, stdio: ['ignore', 'ignore', 'pipe'] });
-atEnd(() => {
-  server.kill('SIGKILL');
-  fs.rmSync(cwd, { recursive: true, maxRetries: 5 });
-});
-await once(server.stderr, 'data');
 const address = `${execFileSync(process.execPath, [holtProgram, 'console'], { cwd })}`.trim();
 
 let bytes = 0;

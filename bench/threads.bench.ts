@@ -1,20 +1,19 @@
 // What further threads gain and cost, for docs/threads.md. Needs Linux and `redis-benchmark`.
 //
-//   node dist/bench/threads.bench.js [--only sockets|groups|scripts] [--pairs 5] [--port 21500]
+//   node dist/bench/threads.bench.js [--only groups|scripts] [--pairs 5] [--port 21500]
 //
-// A cluster with one thread and one with several take turns. On a machine with few cores, the
+// A server with one thread and one with several take turns. On a machine with few cores, the
 // processor time of the busiest thread bounds what more cores would serve.
 
 import { execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import fs from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs, promisify } from 'node:util';
 import { holtProgram } from '../cluster-scripts/local-cluster.js';
 import { keySlot, slotCount } from '../sqlite-sm/internal.js';
-import { atEnd } from './cleanup.js';
 import { makeDirectory } from './directory.js';
+import { RunningGroup } from './group/running-group.js';
 import { median } from './median.js';
 import { memoryBytes } from './memory.js';
 
@@ -28,36 +27,21 @@ interface Load {
 }
 
 interface Setup {
-  readonly servers: number;
-  /** Clients use the base port with one group, and the replica ports with several. */
   readonly groups: number;
   readonly threads: number;
   readonly loads: readonly Load[];
 }
 
 const set = ['SET', 'KEY', 'v'.repeat(64)];
-const get = ['GET', 'KEY'];
 /** About 100 µs on the machine of docs/threads.md. */
 const script = ['EVAL', 'local n = 0 for i = 1, 2500 do n = n + i end return n', '1', 'KEY'];
 const setups: Readonly<Record<string, Setup>> = {
-  sockets: {
-    servers: 3,
-    groups: 1,
-    threads: 3,
-    loads: [
-      { name: 'SET', clients: 1000, command: set },
-      { name: 'GET', clients: 1000, command: get },
-      { name: 'PING', clients: 1, command: ['PING'] },
-    ],
-  },
   groups: {
-    servers: 1,
     groups: 4,
     threads: 4,
     loads: [{ name: 'SET', clients: 200, command: set }],
   },
   scripts: {
-    servers: 1,
     groups: 2,
     threads: 2,
     loads: [
@@ -82,38 +66,21 @@ const ask = (port: number, ...words: string[]): Promise<string> =>
   run('redis-cli', ['-p', `${port}`, ...words]).then(({ stdout }) => stdout, String);
 const say = (line: string): boolean => process.stdout.write(`${line}\n`);
 
-async function start({ servers, groups }: Setup, threads: number, firstPort: number) {
-  const directory = fs.mkdtempSync(join(root, 'cluster-'));
-  const ports = upTo(servers).map((at) => firstPort + 100 * at);
-  const addresses = ports.flatMap((port) => ['--server', `127.0.0.1:${port}`]);
-  const init = ['init', '--dir', directory, '--groups', `${groups}`, ...addresses];
-  await run(process.execPath, [holtProgram, ...init]);
-  return ports.map((port, at) => {
-    const args = [
-      'server',
-      '--dir',
-      join(directory, `server-${at + 1}`),
-      '--threads',
-      `${threads}`,
-    ];
-    const child = spawn(process.execPath, [holtProgram, ...args], { stdio: 'ignore' });
-    atEnd(() => child.kill('SIGKILL'));
-    return { child, pid: child.pid!, port };
+async function start({ groups }: Setup, threads: number, port: number) {
+  const cluster = await RunningGroup.start({
+    directory: fs.mkdtempSync(join(root, 'cluster-')),
+    basePort: port,
+    servers: 1,
+    groups,
+    program: holtProgram,
+    options: ['--threads', `${threads}`],
   });
+  const server = await cluster.settledLeader();
+  const ports = upTo(groups).map((at) => cluster.portOf(server, at + 1));
+  return { cluster, pid: cluster.pid(server), ports };
 }
 
-type Server = Awaited<ReturnType<typeof start>>[number];
-
-async function leaderOf(servers: readonly Server[], groups: number): Promise<Server> {
-  for (let attempt = 0; attempt < 600; attempt++) {
-    for (const server of servers) {
-      const isLeader = (await ask(server.port + groups, 'INFO', 'raft')).includes('raft_serving:1');
-      if (isLeader && /^\d/.test(await ask(server.port, 'DBSIZE'))) return server;
-    }
-    await sleep(100);
-  }
-  throw new Error('there is no leader');
-}
+type Server = Awaited<ReturnType<typeof start>>;
 
 /** Microseconds by thread id. */
 function threadTimes(pid: number): Map<string, number> {
@@ -123,9 +90,7 @@ function threadTimes(pid: number): Map<string, number> {
 }
 
 /** In microseconds per request, once all clients are connected. */
-async function measure(servers: readonly Server[], { groups }: Setup, load: Load) {
-  const { pid, port } = await leaderOf(servers, groups);
-  const ports = groups === 1 ? [port] : upTo(groups).map((at) => port + at + 1);
+async function measure({ pid, ports }: Server, { groups }: Setup, load: Load) {
   const groupOf = (tag: number) =>
     Math.floor((keySlot(Buffer.from(`${tag}`)) * groups) / slotCount);
   const drivers = ports.map((each, at) => {
@@ -142,7 +107,7 @@ async function measure(servers: readonly Server[], { groups }: Setup, load: Load
     const counts = infos.map((info) => Number(/total_commands_processed:(\d+)/.exec(info)![1]));
     return { count: sum(counts), ms: performance.now(), times: threadTimes(pid) };
   };
-  const [before, after] = [await sample(load.clients > 200 ? 2000 : 500), await sample(3000)];
+  const [before, after] = [await sample(500), await sample(3000)];
   for (const driver of drivers) if (!driver.kill()) throw new Error('redis-benchmark has failed');
   const count = after.count - before.count;
   const usedBy = (id: string) => (after.times.get(id)! - (before.times.get(id) ?? 0)) / count;
@@ -155,13 +120,13 @@ async function measure(servers: readonly Server[], { groups }: Setup, load: Load
   };
 }
 
-async function compare(clusters: readonly Server[][], setup: Setup, load: Load): Promise<void> {
+async function compare(servers: readonly Server[], setup: Setup, load: Load): Promise<void> {
   const pairs: Record<string, number>[][] = [];
   // The first pair warms up.
   for (const pair of upTo(1 + Number(options.pairs))) {
     const figures: Record<string, number>[] = [];
     for (const at of pair % 2 ? [0, 1] : [1, 0])
-      figures[at] = await measure(clusters[at]!, setup, load);
+      figures[at] = await measure(servers[at]!, setup, load);
     if (pair > 0) pairs.push(figures);
   }
   say(`  ${load.name}, clients per group: ${load.clients}`);
@@ -180,17 +145,17 @@ async function compare(clusters: readonly Server[][], setup: Setup, load: Load):
 for (const [name, setup] of Object.entries(setups)) {
   if (options.only !== undefined && options.only !== name) continue;
   const port = Number(options.port);
-  const clusters = [await start(setup, 1, port), await start(setup, setup.threads, port + 300)];
-  const reportMemory = async (when: string): Promise<void> => {
-    const [one, several] = await Promise.all(clusters.map((each) => leaderOf(each, setup.groups)));
+  const servers = [await start(setup, 1, port), await start(setup, setup.threads, port + 300)];
+  const reportMemory = (when: string): void => {
+    const [one, several] = servers;
     const bytes = (memoryBytes(several!.pid) - memoryBytes(one!.pid)) / (setup.threads - 1);
     say(`  memory per further thread ${when}: ${(bytes / 1e6).toFixed(0)} MB`);
   };
   say(`${name}: 1 and ${setup.threads} threads`);
-  await reportMemory('at the start');
-  for (const load of setup.loads) await compare(clusters, setup, load);
-  await reportMemory('after the load');
+  reportMemory('at the start');
+  for (const load of setup.loads) await compare(servers, setup, load);
+  reportMemory('after the load');
   await sleep(20_000);
-  await reportMemory('20 s later');
-  for (const { child } of clusters.flat()) if (child.kill('SIGKILL')) await once(child, 'exit');
+  reportMemory('20 s later');
+  for (const { cluster } of servers) await cluster.dispose();
 }

@@ -12,7 +12,8 @@ const clients = 1000;
 export function coreRows(cores: number): GroupRow[] {
   const threads = Math.min(32, Math.floor(cores / 4));
   if (threads < 2) return [];
-  return [1, 3 * threads].flatMap((groups) => [1, threads].map((own) => row(groups, own, threads)));
+  const groups = 3 * threads;
+  return [row(1, 1, threads), row(groups, 1, threads), row(groups, threads, threads)];
 }
 
 function row(groups: number, threads: number, loadThreads: number): GroupRow {

@@ -7,6 +7,7 @@ import os from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
+import { atEnd } from '../cleanup.js';
 
 export type Command = readonly (string | Buffer)[];
 
@@ -42,7 +43,7 @@ export class Connection {
 export class MeasuredServer {
   /** The connection that `start` has made. */
   client!: Connection;
-  readonly #directory = fs.mkdtempSync(join(os.tmpdir(), 'holt-bench-'));
+  readonly directory = fs.mkdtempSync(join(os.tmpdir(), 'holt-bench-'));
   readonly #port: number;
   readonly #command: readonly string[];
   #process: ChildProcess | undefined;
@@ -50,13 +51,13 @@ export class MeasuredServer {
   private constructor(port: number, command: readonly string[]) {
     this.#port = port;
     this.#command = [...command, '--port', String(port)];
-    process.on('exit', () => this.dispose());
+    atEnd(() => this.dispose());
   }
 
   /** `checkout`: a directory with a build. */
-  static holt(port: number, checkout: string): Promise<MeasuredServer> {
+  static holt(port: number, checkout: string, ...options: string[]): Promise<MeasuredServer> {
     const program = join(checkout, 'dist/src/holt.cjs');
-    return new MeasuredServer(port, [process.execPath, program, 'start', '--dir', 'data']).start();
+    return new MeasuredServer(port, [process.execPath, program, 'start', ...options]).start();
   }
 
   /** Without its thread pool, which costs it more processor time. */
@@ -77,7 +78,7 @@ export class MeasuredServer {
   /** Resolves when it answers a read. */
   async start(): Promise<this> {
     const [program, ...args] = this.#command;
-    const child = spawn(program!, args, { cwd: this.#directory, stdio: 'ignore' });
+    const child = spawn(program!, args, { cwd: this.directory, stdio: 'ignore' });
     this.#process = child;
     for (;;) {
       try {
@@ -122,6 +123,6 @@ export class MeasuredServer {
 
   dispose(): void {
     this.#process?.kill('SIGKILL');
-    fs.rmSync(this.#directory, { recursive: true, force: true, maxRetries: 5 });
+    fs.rmSync(this.directory, { recursive: true, force: true, maxRetries: 5 });
   }
 }
