@@ -6,7 +6,7 @@
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { median } from './median.js';
 
@@ -79,13 +79,9 @@ export function describeMachine(directory: string): string {
   ].join(', ');
 }
 
-/** `ext4 on /dev/vda (rotational 0)`: what the kernel believes of the device. */
+/** `ext4 on /dev/vda` */
 function diskText(directory: string): string {
   const output = execFileSync('df', ['--output=source,fstype', directory], { encoding: 'utf8' });
   const [source = '', type = ''] = output.trim().split('\n').at(-1)!.split(/\s+/);
-  const queue = `/sys/class/block/${basename(source)}/queue/rotational`;
-  const remark = fs.existsSync(queue)
-    ? ` (rotational ${fs.readFileSync(queue, 'utf8').trim()})`
-    : '';
-  return `${type} on ${source}${remark}`;
+  return `${type} on ${source}`;
 }

@@ -12,7 +12,7 @@ import { grouped, threeDigits } from './number-text.js';
 import type { Peer } from './peers/peer.js';
 import type { Row } from './rows.js';
 import type { Settings } from './settings.js';
-import { isOfFoundingLoad, writesTable } from './writes-table.js';
+import { isTargetLoad, writesTable } from './writes-table.js';
 
 export interface Report {
   readonly settings: Settings;
@@ -35,10 +35,10 @@ export function reportTables(report: Report): Map<string, string> {
     memory: memoryTable,
     group: groupTable,
   };
-  const founding = throughputOf(report).filter(({ row }) => isOfFoundingLoad(row));
+  const targetLoads = throughputOf(report).filter(({ row }) => isTargetLoad(row));
   return new Map([
     ['conditions', conditionsText(report)],
-    ['writes', founding.length > 0 ? writesTable(founding) : 'Not measured.'],
+    ['writes', targetLoads.length > 0 ? writesTable(targetLoads) : 'Not measured.'],
     ...Object.entries(tables).map(([place, table]): [string, string] => [
       place,
       report.rows.some(({ kind }) => kind === place) ? table(report) : 'Not measured.',
@@ -94,7 +94,7 @@ export function throughputOf({ rows, measured }: Pick<Report, 'rows' | 'measured
 }
 
 function throughputTable(report: Report): string {
-  const measurements = throughputOf(report).filter(({ row }) => !isOfFoundingLoad(row));
+  const measurements = throughputOf(report).filter(({ row }) => !isTargetLoad(row));
   const { title: first } = report.peers[0]!;
   const lines = report.rows.flatMap((row) => {
     const its = measurements.filter((one) => one.row === row);
@@ -103,16 +103,15 @@ function throughputTable(report: Report): string {
       const theirs = its.filter(({ peer }) => peer === title);
       if (theirs.length === 0) return [];
       if (title === first || ours.length === 0) {
-        return [tableLine([...cells(theirs), '', theirs[0]!.row.wanted])];
+        return [tableLine([row.name, ...cells(theirs), '', theirs[0]!.row.wanted])];
       }
       // In the row of a variant, a ratio above 1 would read as if the variant were faster.
       const ratio = isVariant ? `${ratioText(theirs, ours)} of ${first}` : ratioText(ours, theirs);
-      return [tableLine([...cells(theirs), ratio, ''])];
+      return [tableLine(['', ...cells(theirs), ratio, ''])];
     });
   });
   return [
-    '| work | peer | requests/s | p50 ms | p99 ms | max ms | CPU µs each | ' +
-      `${first.replace(/,.*/, '')} ÷ it | wanted |`,
+    '| load | system | requests/s | p50 ms | p99 ms | max ms | CPU µs | ratio | wanted |',
     '|---|---|--:|--:|--:|--:|--:|--:|---|',
     ...lines,
   ].join('\n');
@@ -120,11 +119,10 @@ function throughputTable(report: Report): string {
 
 function cells(its: readonly Measurement[]): string[] {
   const middle = (figure: (one: Measurement) => number): number => median(its.map(figure));
-  const { row, peer } = its[0]!;
+  const { peer } = its[0]!;
   const snapshots = its.flatMap((one) => one.snapshots ?? []);
   return [
-    snapshots.length === 0 ? row.name : `${row.name}: ${median(snapshots)}`,
-    peer,
+    snapshots.length === 0 ? peer : `${peer} (${median(snapshots)} snapshots)`,
     grouped(middle((one) => one.requestsPerSecond)),
     threeDigits(middle((one) => one.p50Ms)),
     threeDigits(middle((one) => one.p99Ms)),
@@ -166,7 +164,7 @@ function commandsTable({ peers, measured }: Report): string {
 function memoryTable({ measured, settings }: Report): string {
   const its = measured.filter(({ row }) => row === 'memory');
   return [
-    `| peer | idle, MB | with ${grouped(idleConnections)} idle connections, MB more ` +
+    `| system | idle, MB | with ${grouped(idleConnections)} idle connections, MB more ` +
       `| with ${grouped(keyCount)} keys of 64 B, MB ` +
       `| after ${grouped(settings.memoryRequests)} more SETs of them, MB |`,
     '|---|--:|--:|--:|--:|',

@@ -66,7 +66,7 @@ function throughput(load: LoadRow): ThroughputRow {
     valueBytes < 1024 ? ` ${valueBytes} B` : ` ${valueBytes / 1024} KiB`,
     clients === 1 ? ', 1 client' : `, ${clients} clients`,
     pipeline === 1 ? '' : ` x${pipeline}`,
-    hasSnapshots ? ', through snapshots' : '',
+    hasSnapshots ? ', with snapshots' : '',
   ].join('');
   return {
     kind: 'throughput',

@@ -1,4 +1,4 @@
-// The table that shows for which shares of writes the founding target is met.
+// The table that shows for which shares of writes the performance target is met.
 
 import type { Measurement, ThroughputRow } from './drive.js';
 import { median } from './median.js';
@@ -7,7 +7,7 @@ import { grouped, threeDigits } from './number-text.js';
 const target = { requestsPerSecond: 20_000, p99Ms: 800 };
 
 /** The rows of this table, which the table of the other loads leaves out. */
-export function isOfFoundingLoad({ valueBytes, clients }: ThroughputRow): boolean {
+export function isTargetLoad({ valueBytes, clients }: ThroughputRow): boolean {
   return valueBytes === 4096 && clients === 1000;
 }
 
@@ -20,7 +20,7 @@ export function writesTable(measurements: readonly Measurement[]): string {
     rounds.set(name, [...(rounds.get(name) ?? []), one]);
   }
   return [
-    '| SETs | peer | requests/s | p99 ms | CPU µs each: leader | all servers | target |',
+    '| SETs | system | requests/s | p99 ms | leader CPU µs | total CPU µs | target |',
     '|--:|---|--:|--:|--:|--:|---|',
     ...[...rounds].map(([name, its]) => `| ${name} | ${cells(its).join(' | ')} |`),
   ].join('\n');

@@ -80,11 +80,11 @@ function rowOf(name: string, contentsOf: (settings: Settings) => Contents): Grou
           `${copyingMs} ms`,
         ],
         ['additional memory per key', `${Math.round(perKey)} B`],
-        ['restart time after kill -9', `${median(killed).toFixed(1)} s`],
-        ['the same after a power loss', `${median(lost).toFixed(1)} s`],
+        ['restart after kill -9', `${median(killed).toFixed(1)} s`],
+        ['restart after a power loss', `${median(lost).toFixed(1)} s`],
       ];
       return figures.map(([work, measured], at): Figure => {
-        return { work: `${text}: ${work}`, measured, wanted: wanted[at]! };
+        return { work: at === 0 ? `${text}: ${work}` : `… ${work}`, measured, wanted: wanted[at]! };
       });
     },
   };

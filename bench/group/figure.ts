@@ -5,6 +5,7 @@ import type { Settings } from '../settings.js';
 import type { RunningGroup } from './running-group.js';
 
 export interface Figure {
+  /** Begins with "…" if it continues the measurement of the line above. */
   readonly work: string;
   /** Without a unit it is a ratio. */
   readonly measured: string;

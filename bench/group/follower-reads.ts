@@ -9,6 +9,7 @@ import type { LocalServer } from '../../cluster-scripts/local-cluster.js';
 import { cpuSeconds } from '../cpu-time.js';
 import { bytes, faultlessLoad, loadKeys } from '../drive.js';
 import { median } from '../median.js';
+import { grouped } from '../number-text.js';
 import type { Figure, GroupRow } from './figure.js';
 import type { RunningGroup } from './running-group.js';
 
@@ -87,16 +88,13 @@ async function read(
 }
 
 function figureOf(title: string, runs: readonly ReadFigures[]): Figure {
-  const perSecond = Math.round(median(runs.map((run) => run.perSecond)));
+  const perSecond = grouped(median(runs.map((run) => run.perSecond)));
   const micros = runs[0]!.microsPerRead.map((_, at) =>
     median(runs.map((run) => run.microsPerRead[at]!)),
   );
-  const total = micros.reduce((sum, each) => sum + each, 0);
-  const shares = micros.map((each) => each.toFixed(0)).join(' + ');
+  const [leader, ...followers] = micros.map((each) => each.toFixed(0));
   return {
-    work:
-      `GET ${valueBytes} B, ${clientCount} clients at ${title}: reads/s, ` +
-      'µs of CPU a read (leader + follower + follower)',
-    measured: `${perSecond}, ${total.toFixed(0)} (${shares})`,
+    work: `GET ${valueBytes} B, ${clientCount} clients at ${title}`,
+    measured: `${perSecond}/s; CPU µs: leader ${leader}, followers ${followers.join(' and ')}`,
   };
 }

@@ -28,12 +28,12 @@ export const install: GroupRow = {
         wanted: '≥ 100 MB/s',
       },
       {
-        work: 'catch-up rate while 200 clients write 4 KiB values',
+        work: '… while 200 clients write 4 KiB values',
         measured: `${speed(busy)} MiB/s`,
         wanted: '≥ 20 MB/s',
       },
       {
-        work: 'the same: requests/s of the load with ÷ without',
+        work: '… share of their throughput that these clients keep',
         measured: (during.requestsPerSecond / before.requestsPerSecond).toFixed(2),
         wanted: '≥ 0.7',
       },

@@ -47,10 +47,9 @@ export const idleGroups: GroupRow = {
         measured: `${most(shares)} % of a core, ${most(memory)} MB, ${most(disks)} MiB`,
       },
       {
-        work:
-          `${times.length} of them without their leader are writable again after, ` +
-          'median and last',
-        measured: `${median(times).toFixed(1)} s, ${Math.max(...times).toFixed(1)} s`,
+        work: `… failover of ${times.length} groups at once`,
+        measured:
+          `median ${median(times).toFixed(1)} s, ` + `longest ${Math.max(...times).toFixed(1)} s`,
       },
     ];
   },
@@ -71,7 +70,7 @@ export const lostLeader: GroupRow = {
     const p99 = async (): Promise<string> => {
       for (const load of loads) load.waits = createHistogram();
       await sleep(seconds * 1000);
-      return loads.map(({ waits }) => (waits.percentile(99) / 1000).toFixed(1)).join(', ');
+      return loads.map(({ waits }) => (waits.percentile(99) / 1000).toFixed(1)).join(' and ');
     };
     // The first is the warm-up.
     await p99();
@@ -80,12 +79,12 @@ export const lostLeader: GroupRow = {
     await Promise.all(loads.map((load) => load.end()));
     return [
       {
-        work: 'a lost group of three is writable again after',
+        work: 'failover of one of three groups',
         measured: `${Math.max(...times).toFixed(1)} s`,
       },
       {
-        work: 'p99 of SETs to the others, 8 clients each: before, and after the loss',
-        measured: `${before} → ${after} ms`,
+        work: '… p99 of SETs in the other groups, with 8 clients each',
+        measured: `${after} ms instead of ${before} ms`,
       },
     ];
   },

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { LocalServer } from '../../cluster-scripts/local-cluster.js';
 import type { LoadResult } from '../load/result.js';
 import { median } from '../median.js';
+import { grouped } from '../number-text.js';
 import { type Figure, type GroupRow, onlyAskedSnapshots } from './figure.js';
 import { fill, keysOf, load, loadDuring } from './load.js';
 import { longestPauseMs, resetPauses } from './pauses.js';
@@ -98,27 +99,29 @@ class During {
     const seconds = this.#snapshotSeconds;
     return [
       {
-        work: `SET 4 KiB, 200 clients, ${when}: requests/s with ÷ without`,
+        work: `SET 4 KiB, 200 clients, ${when}: requests/s`,
         measured:
-          `${(paceOf(runs) / paceOf(without)).toFixed(2)} ` +
-          `(${Math.round(paceOf(runs))} ÷ ${Math.round(paceOf(without))})`,
+          `${grouped(paceOf(runs))} instead of ${grouped(paceOf(without))} ` +
+          `(${(paceOf(runs) / paceOf(without)).toFixed(2)})`,
         wanted: pace,
       },
       {
-        work: 'the same: p99 with ÷ without',
+        work: '… p99',
         measured:
-          `${(p99Of(runs) / p99Of(without)).toFixed(2)} ` +
-          `(${p99Of(runs).toFixed(0)} ÷ ${p99Of(without).toFixed(0)} ms)`,
+          `${p99Of(runs).toFixed(0)} instead of ${p99Of(without).toFixed(0)} ms ` +
+          `(${(p99Of(runs) / p99Of(without)).toFixed(2)})`,
         wanted: p99,
       },
       {
-        work: 'the same: longest pause of a server',
+        work: '… longest pause of a server',
         measured: `${Math.max(...this.#pausesMs)} ms`,
         wanted: pause,
       },
       {
-        work: 'the same: a snapshot took, median and longest',
-        measured: `${median(seconds).toFixed(1)} s, ${Math.max(...seconds).toFixed(1)} s`,
+        work: '… duration of a snapshot',
+        measured:
+          `median ${median(seconds).toFixed(1)} s, ` +
+          `longest ${Math.max(...seconds).toFixed(1)} s`,
       },
     ];
   }

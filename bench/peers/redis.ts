@@ -29,8 +29,7 @@ export const redisWithReplicas: Peer = {
   title: 'Redis, 3 servers',
   note:
     'a primary and two replicas, each with `appendfsync always`, and `min-replicas-to-write 1`: ' +
-    'this is still not synchronous replication. A write is acknowledged when it is on the ' +
-    'disk of the primary; a replica must have been connected lately, and need not have the write',
+    'a write is acknowledged without waiting for the replicas',
   start: (directory, basePort) => start(directory, basePort, 2),
 };
 

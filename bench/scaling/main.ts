@@ -7,6 +7,7 @@ import { holtProgram } from '../../cluster-scripts/local-cluster.js';
 import { commitText } from '../commit.js';
 import { say } from '../contest.js';
 import { makeDirectory } from '../directory.js';
+import { describeMachine } from '../machine.js';
 import { programOf } from '../peers/holt.js';
 import { withTable } from '../report.js';
 import { measureDisks } from './disks.js';
@@ -52,7 +53,8 @@ export async function measureScaling(
   };
   const date = new Date().toISOString().slice(0, 10);
   const count = rounds === 1 ? 'one round' : `medians of ${rounds} rounds`;
-  const caption = (tree: string): string => `Measured on ${date}, ${commitText(tree)}: ${count}.`;
+  const caption = (tree: string): string =>
+    `Measured on ${date}, ${commitText(tree)}: ${count}.\n${describeMachine(directory)}.`;
   const ownCaption = caption(root);
   for (const [name, measure] of Object.entries(tables)) {
     if (!parts.includes(name)) continue;

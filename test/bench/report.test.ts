@@ -69,10 +69,10 @@ describe('bench: report', () => {
   it('has medians of the rounds, the largest max, the spread of the ratio and what is wanted', () => {
     const lines = reportTables(report).get('throughput')!.split('\n');
     assert.deepEqual(lines, [
-      '| work | peer | requests/s | p50 ms | p99 ms | max ms | CPU µs each | Holt ÷ it | wanted |',
+      '| load | system | requests/s | p50 ms | p99 ms | max ms | CPU µs | ratio | wanted |',
       '|---|---|--:|--:|--:|--:|--:|--:|---|',
       '| GET 4 KiB, 50 clients | Holt, 3 servers | 10,000 | 2.11 | 21.1 | 900 | 50.0 | | 0.65 × Redis |',
-      '| GET 4 KiB, 50 clients | Redis, 1 server | 10,000 | 0.50 | 5.00 | 100 | 50.0 | 1.00 (0.90–1.25) | |',
+      '| | Redis, 1 server | 10,000 | 0.50 | 5.00 | 100 | 50.0 | 1.00 (0.90–1.25) | |',
     ]);
   });
 
@@ -84,12 +84,15 @@ describe('bench: report', () => {
   });
 
   it('has the snapshots that a server took meanwhile', () => {
-    const { name } = chosenRows('through snapshots')[0]!;
+    const { name } = chosenRows('with snapshots')[0]!;
     const its = [4, 3, 6].map((snapshots) =>
       load(name, 'Holt, 3 servers', 9_000, 2, { snapshots }),
     );
-    const table = reportTables(reportOf('through snapshots', its)).get('throughput')!;
-    assert.match(table, /^\| SET 4 KiB, 200 clients, through snapshots: 4 \| Holt, 3 servers \|/m);
+    const table = reportTables(reportOf('with snapshots', its)).get('throughput')!;
+    assert.match(
+      table,
+      /^\| SET 4 KiB, 200 clients, with snapshots \| Holt, 3 servers \(4 snapshots\) \|/m,
+    );
   });
 
   it('says for each share of writes whether rate and p99 meet the target', () => {
@@ -193,10 +196,10 @@ describe('bench: page', () => {
   it('lacks what is wanted, which is for the terminal', () => {
     const table = withoutWanted(reportTables(report).get('throughput')!);
     assert.deepEqual(table.split('\n'), [
-      '| work | peer | requests/s | p50 ms | p99 ms | max ms | CPU µs each | Holt ÷ it |',
+      '| load | system | requests/s | p50 ms | p99 ms | max ms | CPU µs | ratio |',
       '|---|---|--:|--:|--:|--:|--:|--:|',
       '| GET 4 KiB, 50 clients | Holt, 3 servers | 10,000 | 2.11 | 21.1 | 900 | 50.0 | |',
-      '| GET 4 KiB, 50 clients | Redis, 1 server | 10,000 | 0.50 | 5.00 | 100 | 50.0 | 1.00 (0.90–1.25) |',
+      '| | Redis, 1 server | 10,000 | 0.50 | 5.00 | 100 | 50.0 | 1.00 (0.90–1.25) |',
     ]);
     const other = '| peer | idle, MB |\n|---|--:|\n| Holt | 90 |';
     assert.equal(withoutWanted(other), other);
