@@ -123,11 +123,15 @@ async function measure(
   first: number,
 ): Promise<number[]> {
   const { servers } = cluster;
+  const connections = Array.from(
+    { length: count },
+    (_, at) => new Client(servers[(first + at) % servers.length]!.basePort),
+  );
+  await Promise.all(connections.map((client) => client.send(command(['PING'], '+PONG\r\n'))));
   const fromMs = performance.now() + warmUpShare * seconds * 1000;
   const untilMs = fromMs + seconds * 1000;
   const times: number[] = [];
-  const loops = Array.from({ length: count }, async (_, at) => {
-    const client = new Client(servers[(first + at) % servers.length]!.basePort);
+  const loops = connections.map(async (client) => {
     for (;;) {
       const isOther = others !== undefined && Math.random() < otherShare;
       const sentMs = performance.now();
