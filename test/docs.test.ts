@@ -10,14 +10,12 @@ import { commandsOf, flagsOf } from '../src/cli/command-tree.js';
 import { holtCommands } from '../src/cli/commands.js';
 import { holtHelp } from '../src/frontend/commands/holt.js';
 import { serverCommands } from '../src/frontend/commands/index.js';
-import { idleFamilies } from '../src/monitoring/metrics/families/idle.js';
 import { metricFamilies, metricSections } from '../src/monitoring/metrics/index.js';
-import { defaultText, sizeText, topicOf } from '../src/options/option-text.js';
-import { type OptionRow, optionRows } from '../src/options/options.js';
-import { redisParameters } from '../src/options/redis-parameters.js';
 import { alerts } from './deploy/boards.js';
 import { holtReference, subcommandReference } from './manual/cli-reference.js';
 import { manualPages } from './manual/examples.js';
+import { familyTable, metricTable } from './manual/metric-reference.js';
+import { factTable, idleParameterTable, optionTable } from './manual/option-reference.js';
 import { ownPaths } from './own-paths.js';
 
 const root = resolve(import.meta.dirname, '../..');
@@ -52,90 +50,6 @@ function commandRows(): string {
     return `| ${group} | ${names.sort().map(code).join(', ')} |\n`;
   });
   return `| Family | Commands |\n|---|---|\n${rows.join('')}`;
-}
-
-function valuesText({ type, min, max, choices }: OptionRow): string {
-  if (min === undefined || max === undefined) return choices?.join(', ') ?? '';
-  const text = type === 'memory' ? sizeText : String;
-  return max === Number.MAX_SAFE_INTEGER ? `≥ ${text(min)}` : `${text(min)} to ${text(max)}`;
-}
-
-function optionTable(): string {
-  const head = '| Option | Default | Values | CONFIG SET | Meaning |\n|---|---|---|---|---|\n';
-  const tables = new Map<string, string>();
-  for (const [name, row] of optionRows) {
-    const meaning = [row.meaning, row.whyDefault && `Why this default: ${row.whyDefault}`]
-      .concat(row.isSecret && 'Not a flag', row.redisDiffers)
-      .filter(Boolean)
-      .join('. ');
-    const cells = [
-      `\`${name}\``,
-      defaultText(row),
-      valuesText(row),
-      row.isMutable && 'yes',
-      meaning,
-    ];
-    const topic = topicOf(name);
-    tables.set(topic, `${tables.get(topic) ?? `## ${topic}\n\n${head}`}| ${cells.join(' | ')} |\n`);
-  }
-  return [...tables.values()].join('\n');
-}
-
-function factTable(): string {
-  const rows = [...redisParameters]
-    .filter(([, { takes }]) => takes !== 'any')
-    .map(([name, { isOfPort, default: value, meaning }]) => {
-      const shown = isOfPort === true ? '' : `\`${value === '' ? '""' : value}\``;
-      return `| \`${name}\` | ${shown} | ${meaning} |\n`;
-    });
-  return `| parameter | value | |\n|---|---|---|\n${rows.join('')}`;
-}
-
-function idleParameterTable(): string {
-  const names = new Map<string, string[]>();
-  for (const [name, { takes, meaning }] of redisParameters) {
-    if (takes === 'any') names.set(meaning, [...(names.get(meaning) ?? []), `\`${name}\``]);
-  }
-  const rows = [...names].map(([meaning, all]) => `| ${all.join(', ')} | ${meaning} |\n`);
-  return `| parameters | |\n|---|---|\n${rows.join('')}`;
-}
-
-const families = metricFamilies.filter((family) => !idleFamilies.includes(family));
-
-function familyText({ name, from, merge, labels = [] }: (typeof families)[number]): string {
-  const all = from === 'group' ? ['group', ...labels] : labels;
-  const over = from === 'ports' || from === 'replicas' ? ` (${merge ?? 'sum'} of ${from})` : '';
-  return code(all.length === 0 ? name : `${name}{${all.join(',')}}`) + over;
-}
-
-function metricTable(): string {
-  const tables = metricSections.map(({ name: section, isExtra, metrics }) => {
-    const zeros = metrics.find(({ name }) => name === '<others>');
-    const rows = metrics
-      .filter((metric) => metric !== zeros && !metric.name.endsWith('_human'))
-      .map(({ name, kind, unit, meaning }) => {
-        const names = [name, `${name}_human`].filter((each) =>
-          metrics.some((m) => m.name === each),
-        );
-        const notes = [unit, kind === 'counter' && kind].filter(Boolean).join(', ');
-        const exported = families.filter(({ field }) => field === name).map(familyText);
-        const text = notes === '' ? meaning : `${meaning} (${notes})`;
-        return `| ${names.map(code).join(', ')} | ${text} | ${exported.join(', ')} |\n`;
-      });
-    if (rows.length === 0) return '';
-    const title = `### ${section}${isExtra === true ? ' (extra)' : ''}\n\n`;
-    const head = '| Field | Meaning | Prometheus |\n|---|---|---|\n';
-    return title + head + rows.join('') + (zeros ? `\n${zeros.meaning}.\n` : '');
-  });
-  return tables.filter(Boolean).join('\n');
-}
-
-function familyTable(): string {
-  const rows = families
-    .filter(({ field }) => field === undefined)
-    .map((family) => `| ${familyText(family)} | ${family.type} | ${family.meaning} |\n`);
-  const zeros = idleFamilies.map(({ name }) => code(name)).join(', ');
-  return `| Metric | Type | Meaning |\n|---|---|---|\n${rows.join('')}\nAlways 0: ${zeros}.\n`;
 }
 
 function decisionTable(): string {
@@ -252,8 +166,13 @@ describe('Documentation', () => {
   });
 
   it('docs/cli.md lists the commands of the program, and those of HOLT', () => {
-    checkGenerated('docs/cli.md', 'subcommands', subcommandReference(commandsOf(holtCommands)[0]!));
-    const reference = holtReference(holtHelp);
+    const commands = commandsOf(holtCommands);
+    checkGenerated('docs/cli.md', 'subcommands', subcommandReference(commands));
+    const page = fs.readFileSync(join(root, 'docs/cli.md'), 'utf8');
+    for (const [flag, { hidden }] of commands.flatMap((command) => [...flagsOf(command)])) {
+      assert(hidden || page.includes(code(flag)), `docs/cli.md lacks ${flag}`);
+    }
+    const reference = holtReference(holtHelp, commands);
     checkGenerated('docs/cli.md', 'holt', reference);
     const { subcommands = {} } = serverCommands.find(({ name }) => name === 'holt')!;
     for (const name of Object.keys(subcommands).filter((each) => each !== 'help')) {
@@ -308,5 +227,8 @@ describe('Documentation', () => {
     checkGenerated('docs/metrics.md', 'families', familyTable());
     const page = metricTable() + familyTable();
     for (const { name } of metricFamilies) assert.match(page, new RegExp(`\`${name}[{\`]`));
+    for (const { name } of metricSections.flatMap(({ metrics }) => metrics)) {
+      assert(name === '<others>' || page.includes(code(name)), `docs/metrics.md lacks ${name}`);
+    }
   });
 });
