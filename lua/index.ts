@@ -1,7 +1,7 @@
 // Lua 5.1, as Redis has it. See README.md.
 
 export { compile } from './compiler.js';
-export { BudgetError, CallError, LuaError, LuaSyntaxError } from './errors.js';
+export { BudgetError, LuaError, LuaSyntaxError } from './errors.js';
 export { makeGlobals, makeStrict } from './globals.js';
 export { Heap, type HeapLimits } from './heap.js';
 export type { TokenCount } from './lexer.js';
@@ -11,9 +11,9 @@ export { makeLibrary } from './libraries/library.js';
 export { stringMetatable } from './libraries/strings.js';
 export { liveBytes } from './live-bytes.js';
 export { Closure, Machine, type NativeBody, type Prototype } from './machine.js';
-export { exactNumberText, parseNumber, stepsOfText } from './numbers.js';
+export { exactNumberText, stepsOfText } from './numbers.js';
 export { toText } from './operations.js';
 export { LuaTable } from './table.js';
 export { hashedLengthMax } from './text.js';
 export { power, stepsOfPower } from './transcendentals.js';
-export { isTrue, typeNameOf, type Value } from './values.js';
+export { typeNameOf, type Value } from './values.js';

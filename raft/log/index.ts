@@ -5,11 +5,10 @@ export { EntryCache } from './entry-cache.js';
 export { frameAlignment, frameBytes, frameHeaderBytes, writeEntryRows } from './frame.js';
 export { inspectLog, type LogContents } from './inspect.js';
 export { Journal } from './journal.js';
-export type { EntryLocation } from './log-index.js';
 export { LogView } from './log-view.js';
 export type { JournalOptions } from './opening.js';
 export { LogReader } from './reader.js';
-export { findSeal, isSameFile, Seal, type SealOptions } from './seal.js';
+export { findSeal, isSameFile, Seal } from './seal.js';
 export { segmentPath } from './segment.js';
 export { readFirstStamp, readSegmentFile, type SegmentFile } from './segment-file.js';
 export {
@@ -18,6 +17,5 @@ export {
   lastWrite,
   VoteFile,
   type VoteFileContents,
-  type VoteFileOptions,
 } from './vote-file.js';
 export { LogWriter } from './writer.js';

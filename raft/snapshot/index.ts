@@ -5,7 +5,6 @@ export {
   decodeManifest,
   encodeManifest,
   type Snapshot,
-  type SnapshotFile,
   type SnapshotManifest,
   snapshotBytes,
 } from './manifest.js';
@@ -20,14 +19,7 @@ export {
   Snapshotter,
   type SnapshotterConfig,
 } from './snapshotter.js';
-export {
-  readManifest,
-  type SnapshotHead,
-  SnapshotStore,
-  type SnapshotStoreOptions,
-  verifySnapshot,
-  verifySnapshotSync,
-} from './store.js';
+export { readManifest, SnapshotStore, verifySnapshot, verifySnapshotSync } from './store.js';
 export {
   type SnapshotTransfer,
   SnapshotTransfers,

@@ -66,11 +66,6 @@ export class ListNodes {
   }
 
   /** As in `NodeSequence`. */
-  countBefore(number: number): number {
-    return this.#nodes.countBefore(number);
-  }
-
-  /** As in `NodeSequence`. */
   findPosition(position: number): number {
     return this.#nodes.findPosition(position);
   }

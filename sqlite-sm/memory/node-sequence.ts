@@ -185,22 +185,6 @@ export class NodeSequence {
     }
   }
 
-  /** How many elements the nodes before this one have. */
-  countBefore(number: number): number {
-    let rest = number;
-    let count = 0;
-    for (const run of this.#runs) {
-      if (rest < run.length) {
-        for (let at = 0; at < rest; at++)
-          count += run.words[wordsPerNode * at + countWord] as number;
-        return count;
-      }
-      rest -= run.length;
-      count += run.elementCount;
-    }
-    return count;
-  }
-
   /** `sign`: 1 for a node that is there now, -1 for one that is no more. */
   #count(run: Run, { count, start, end }: ListNode, sign: 1 | -1): void {
     run.elementCount += sign * count;

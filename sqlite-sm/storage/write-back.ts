@@ -100,7 +100,6 @@ export class WriteBack implements ChangeLog {
   #pendingFlag = 0;
   #deleted = new IdList();
   #generation: number | undefined;
-  #changeCount = 0;
   /** Of the values of the listed keys, as they were when they were listed. */
   #changedBytes = 0;
   #longBytes = 0;
@@ -132,11 +131,6 @@ export class WriteBack implements ChangeLog {
     return this.#onCommitted !== undefined;
   }
 
-  /** Number of keys that were listed as changed, for the pace. */
-  get changeCount(): number {
-    return this.#changeCount;
-  }
-
   /** Since the last call, for the pace. */
   takeLongChanges(): LongChanges {
     const changes = { bytes: this.#longBytes, repeatedBytes: this.#repeatedBytes };
@@ -162,13 +156,11 @@ export class WriteBack implements ChangeLog {
     if (info & this.#flag) return;
     keys.entries.setInfo(entry, info | this.#flag);
     keys.changed.add(entry);
-    this.#changeCount++;
     this.#changedBytes += valueLength;
   }
 
   onRemoved(id: number): void {
     this.#deleted.push(id);
-    this.#changeCount++;
   }
 
   onRemovalUndone(id: number): void {
@@ -209,7 +201,6 @@ export class WriteBack implements ChangeLog {
     const generation = this.#generation;
     this.#deleted = new IdList();
     this.#generation = undefined;
-    this.#changeCount = 0;
     this.#isHandingOver = true;
     this.#pendingFlag = this.#flag;
     this.#flag = this.#flag === listedFlags[0] ? listedFlags[1] : listedFlags[0];

@@ -41,7 +41,6 @@ export { reportLoading } from './recovery/start-progress.js';
 export { StateChecks, stateCheckMs } from './recovery/state-checks.js';
 export { type FailureEvents, StateRepair } from './recovery/state-repair.js';
 export { ReplicaGate } from './replica-gate.js';
-export { ReplicaListener } from './replica-listener.js';
 export { type CommandContext, ReplicatedMachine } from './replicated-machine.js';
 export { RiskLog } from './reports/risk-log.js';
 export { reportSlots } from './reports/slot-report.js';

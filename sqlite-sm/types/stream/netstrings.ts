@@ -3,18 +3,16 @@
 
 import { Buffer } from 'node:buffer';
 import { putBytes } from '../../base/bytes.js';
-import { putAscii } from './stream-texts.js';
 
 const zero = 0x30;
 const colon = 0x3a;
 const comma = 0x2c;
 
-/** `prefix` is short and in ASCII, and stands before the first text. */
-export function packTexts(texts: readonly Uint8Array[], prefix = ''): Buffer {
-  let byteLength = prefix.length;
+export function packTexts(texts: readonly Uint8Array[]): Buffer {
+  let byteLength = 0;
   for (const text of texts) byteLength += packedLength(text);
   const packed = Buffer.allocUnsafe(byteLength);
-  let at = putAscii(packed, 0, prefix);
+  let at = 0;
   for (const text of texts) at = putText(packed, at, text);
   return packed;
 }

@@ -13,7 +13,7 @@ import type { Large } from '../../memory/large-values.js';
 import type { NameHash } from '../../memory/name-hash.js';
 import type { Undo } from '../../memory/undo.js';
 import { type Header, headRowCount, readHeader, type Shape } from './shape.js';
-import { decode, vectorEnd, vectorStart } from './vectors.js';
+import { vectorEnd, vectorStart } from './vectors.js';
 
 /** A set gets its graph with twice as many elements, and loses it below this. */
 const watchedCountMin = 512;
@@ -116,11 +116,6 @@ export class VectorSetView {
   /** Empty if it has none. */
   attributesOf({ value }: Element): Buffer {
     return value!.subarray(vectorEnd(this.shape)) as Buffer;
-  }
-
-  /** Writes the vector to the front of `target`: of about unit length, or with 1 and -1. */
-  decode({ value }: Element, target: Float32Array): void {
-    decode(this.shape, value!, target);
   }
 
   /** From now on it shows a copy of its rows. */
