@@ -9,18 +9,19 @@ import type { TokenCount } from './lexer.js';
 import type { Capture, Prototype, Step } from './machine.js';
 import { parse } from './parser.js';
 import * as steps from './steps.js';
-import type {
-  BinaryOperator,
-  Block,
-  CallSuffix,
-  Constant,
-  Expression,
-  FunctionBody,
-  Local,
-  Operations,
-  Statement,
-  Suffixed,
-  TableItem,
+import {
+  type BinaryOperator,
+  type Block,
+  type CallSuffix,
+  type Constant,
+  type Expression,
+  type FunctionBody,
+  isCall,
+  type Local,
+  type Operations,
+  type Statement,
+  type Suffixed,
+  type TableItem,
 } from './syntax.js';
 import type { Value } from './values.js';
 
@@ -620,10 +621,6 @@ const arithmeticSteps: Readonly<Record<string, (to: number, a: number, b: number
 /** It may have any number of values. */
 function isOpen(expression: Expression): boolean {
   return expression.kind === 'varargs' || isCall(expression);
-}
-
-function isCall(expression: Expression): expression is Suffixed {
-  return expression.kind === 'suffixed' && expression.suffixes.at(-1)?.kind === 'call';
 }
 
 function isAnd({ operator }: { readonly operator: BinaryOperator }): boolean {

@@ -72,7 +72,7 @@ export function rawSet(table: LuaTable, key: Value, value: Value): void {
 
 export const readonlyTable = 'Attempt to modify a readonly table';
 
-function isFunction(value: Value): boolean {
+export function isFunction(value: Value): boolean {
   return value instanceof Closure || value instanceof Native;
 }
 

@@ -12,11 +12,11 @@ import {
   type Constant,
   type Expression,
   type FunctionBody,
+  isCall,
   Local,
   type Operation,
   type Statement,
   type Suffix,
-  type Suffixed,
   type TableItem,
   type Upvalue,
 } from './syntax.js';
@@ -625,8 +625,4 @@ class Parser {
       endLine: this.#lexer.line,
     };
   }
-}
-
-function isCall(expression: Expression): expression is Suffixed {
-  return expression.kind === 'suffixed' && expression.suffixes.at(-1)?.kind === 'call';
 }

@@ -145,3 +145,7 @@ export interface Branch {
   readonly condition: Expression;
   readonly block: Block;
 }
+
+export function isCall(expression: Expression): expression is Suffixed {
+  return expression.kind === 'suffixed' && expression.suffixes.at(-1)?.kind === 'call';
+}

@@ -102,6 +102,6 @@ function memberName(found: unknown): string {
   return isRecord(found) ? shown(found.replicaId) : shown(found);
 }
 
-function isRecord(found: unknown): found is Record<string, unknown> {
+export function isRecord(found: unknown): found is Record<string, unknown> {
   return typeof found === 'object' && found !== null && !Array.isArray(found);
 }

@@ -7,6 +7,7 @@
 
 import { ArgumentError, CallError } from '../errors.js';
 import { Closure, type Machine, Native, Userdata } from '../machine.js';
+import { isFunction } from '../operations.js';
 import { LuaTable } from '../table.js';
 import type { Value } from '../values.js';
 import { type Arguments, checkInt, checkTable, optional } from './arguments.js';
@@ -20,10 +21,6 @@ function functionOf(machine: Machine, args: Arguments, level: number): Closure |
   const found = machine.functionAt(level);
   if (found === null) throw new ArgumentError(1, 'invalid level');
   return found;
-}
-
-function isFunction(value: Value): boolean {
-  return value instanceof Closure || value instanceof Native;
 }
 
 function getfenv(machine: Machine, args: Arguments): Value {

@@ -34,6 +34,7 @@ import {
 } from '../identity.js';
 import { frameAlignment, frameHeaderBytes, writeEntryRows } from '../log/index.js';
 import { configurationOf, decodeMembership } from '../membership.js';
+import type { IncomingMessage } from '../transport.js';
 
 /** As large as a frame's header, so that a received body is already where the log needs it. */
 export const messageHeaderBytes = frameHeaderBytes;
@@ -68,17 +69,6 @@ const kindCodes = {
   readIndexReply: 12,
 } as const satisfies Record<MessageKind, number>;
 const appendRejectedCode = 7;
-
-/** A received message. */
-export interface Packet {
-  readonly message: Message;
-  /** The sender's wall clock when it was sent, in milliseconds since the epoch. */
-  readonly wallMs: number;
-  /** With an append: the entries, whose payloads are in `block`. */
-  readonly entries: readonly Entry[];
-  /** To be released by the receiver. Rows and payloads begin at `messageHeaderBytes`. */
-  readonly block: Block | undefined;
-}
 
 export interface PacketHead {
   readonly identity: ReplicaIdentity;
@@ -314,7 +304,7 @@ function decodeMessage(
  */
 export class PacketReader {
   readonly #pool: BufferPool;
-  readonly #onPacket: (packet: Packet) => void;
+  readonly #onPacket: (packet: IncomingMessage) => void;
   readonly #expected: ReplicaIdentity;
   readonly #peer: ReplicaIdentity;
   readonly #header = Buffer.alloc(messageHeaderBytes);
@@ -331,7 +321,7 @@ export class PacketReader {
     readonly pool: BufferPool;
     readonly self: ReplicaIdentity;
     readonly peer: ReplicaIdentity;
-    readonly onPacket: (packet: Packet) => void;
+    readonly onPacket: (packet: IncomingMessage) => void;
   }) {
     this.#pool = options.pool;
     this.#expected = options.self;

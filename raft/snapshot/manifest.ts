@@ -16,7 +16,7 @@
 import { crc32 } from 'node:zlib';
 import type { LogIndex, Term } from '../core/index.js';
 import { attempt, RaftError, shown } from '../errors.js';
-import { encodeMembership, type Membership, membershipOf } from '../membership.js';
+import { encodeMembership, isRecord, type Membership, membershipOf } from '../membership.js';
 
 export const manifestName = 'manifest.json';
 /** A snapshot with a file of this name is not removed. */
@@ -128,15 +128,11 @@ function whatIsWrongWith(found: unknown): string | undefined {
   return undefined;
 }
 
-function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
 function isId(value: unknown): boolean {
   return typeof value === 'string' && /^[0-9a-f]{32}$/.test(value);
 }
 
-function isNatural(value: unknown): value is number {
+export function isNatural(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0;
 }
 

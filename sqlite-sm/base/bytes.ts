@@ -41,3 +41,8 @@ export function putBytes(bytes: Buffer, offset: number, source: Uint8Array): voi
   if (length > 10) setBytes.call(bytes, source, offset);
   else for (let i = 0; i < length; i++) bytes[offset + i] = source[i] as number;
 }
+
+/** A view of the same memory. */
+export function toBuffer({ buffer, byteOffset, length }: Uint8Array): Buffer {
+  return Buffer.from(buffer, byteOffset, length);
+}

@@ -4,6 +4,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AdminError, parseServerAddress } from '../cluster/index.js';
 import type { ClusterStatus } from '../metadata/index.js';
+import { say } from './say.js';
 
 export interface ResizedCluster {
   /** Throws `AdminError`, as does `change`. */
@@ -84,8 +85,4 @@ function missingText(missing: readonly string[], { servers }: ClusterStatus): st
     `not in the cluster: ${unknown.join(' ')}. A server that was removed joins again only when ` +
     'it starts: restart its pod or container'
   );
-}
-
-function say(text: string): void {
-  process.stdout.write(`${text}\n`);
 }

@@ -33,6 +33,7 @@ import {
   MissingKeyError,
 } from './buckets.js';
 import { bytesToRead, Progress } from './progress.js';
+import { say } from './say.js';
 
 const exitCodes = { whole: 0, damaged: 1, unusable: 2 } as const;
 
@@ -163,10 +164,6 @@ function sayFindings(directory: string): boolean {
 
 function sayFinding({ verdict, about, text }: Finding): void {
   say(`  ${verdict.padEnd('damaged'.length)}  ${about}: ${text}`);
-}
-
-function say(line: string): void {
-  process.stdout.write(`${line}\n`);
 }
 
 function refuse(reason: string): 'unusable' {

@@ -4,7 +4,7 @@
 import { attempt, shown } from '../../errors.js';
 import type { ReplicaIdentity } from '../../identity.js';
 import { type Membership, membershipOf } from '../../membership.js';
-import { isFileName } from '../manifest.js';
+import { isFileName, isNatural } from '../manifest.js';
 import type { SnapshotFile, SnapshotManifest } from '../store.js';
 
 /** Returns the manifest, or what is wrong with it, as the end of a sentence. */
@@ -45,10 +45,6 @@ function wrongField(manifest: Partial<SnapshotManifest>): string | undefined {
   if (!files.every(isFile)) return 'file';
   if (new Set(files.map(({ name }) => name)).size !== files.length) return 'file';
   return undefined;
-}
-
-function isNatural(value: unknown): value is number {
-  return Number.isSafeInteger(value) && (value as number) >= 0;
 }
 
 function isFile(file: SnapshotFile | null): boolean {

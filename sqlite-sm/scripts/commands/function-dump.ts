@@ -7,6 +7,7 @@ import { type ErrorReply, errorReply, okReply, type Reply } from '../../../resp/
 import { NameMap } from '../../base/name-collections.js';
 import { assertFitsRow } from '../../base/row-limit.js';
 import { isWord } from '../../keyspace/command-api/arguments.js';
+import { wrongSubcommand } from '../../keyspace/command-api/help.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { openPayload, payloadRefused, sealPayload } from '../../rdb/footer.js';
 import { MalformedRdbError } from '../../rdb/rdb-errors.js';
@@ -14,7 +15,7 @@ import { RdbReader } from '../../rdb/reader.js';
 import { RdbWriter } from '../../rdb/writer.js';
 import { type Library, readLibrary } from '../../script-compiler/library.js';
 import { chargeCopy, chargeFunctions, chargeNewLibrary } from './function-costs.js';
-import { findDuplicate, wrongSubcommand } from './function-refusals.js';
+import { findDuplicate } from './function-refusals.js';
 
 const libraryOpcode = 245;
 /** As written by release candidates of Redis 7.0. */
@@ -41,7 +42,7 @@ const policies = ['append', 'replace', 'flush'] as const;
 export function restore(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const { libraries: store, applyVersion } = keyspace;
   const [, , payload, word] = args as [Buffer, Buffer, Buffer, Buffer?];
-  if (args.length > 4) return wrongSubcommand(args);
+  if (args.length > 4) return wrongSubcommand('FUNCTION', args);
   const policy = word === undefined ? 'append' : policies.find((each) => isWord(word, each));
   if (policy === undefined) {
     return errorReply(

@@ -13,6 +13,7 @@ import { matchesGlob } from '../../base/glob.js';
 import { featuresAt } from '../../base/versions.js';
 import * as arg from '../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../keyspace/command-api/arguments.js';
+import { wrongSubcommand } from '../../keyspace/command-api/help.js';
 import { commandRows } from '../../keyspace/command-api/rows.js';
 import type { DataCommand } from '../../keyspace/command-api/table.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
@@ -23,7 +24,7 @@ import { scriptFlags } from '../../script-compiler/script.js';
 import { chargesScripts } from '../../script-compiler/script-budget.js';
 import { chargeCopy, chargeFunctions, chargeNewLibrary } from './function-costs.js';
 import { dump, restore } from './function-dump.js';
-import { findDuplicate, wrongSubcommand } from './function-refusals.js';
+import { findDuplicate } from './function-refusals.js';
 import {
   divideArguments,
   keysAndArguments,
@@ -85,7 +86,7 @@ function remove(keyspace: Keyspace, args: readonly Buffer[]): Reply {
 }
 
 function flush(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  if (args.length > 3) return wrongSubcommand(args);
+  if (args.length > 3) return wrongSubcommand('FUNCTION', args);
   const [, , mode] = args;
   if (mode !== undefined && !isWord(mode, 'sync') && !isWord(mode, 'async')) {
     return errorReply('ERR FUNCTION FLUSH only supports SYNC|ASYNC option');

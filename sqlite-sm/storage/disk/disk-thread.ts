@@ -1,6 +1,7 @@
 // The side of a ThreadDisk that owns live.db: a SqliteDisk that is controlled by messages.
 
-import { Buffer } from 'node:buffer';
+import type { Buffer } from 'node:buffer';
+import { toBuffer } from '../../base/bytes.js';
 import type { MachineClock, MachineFiles, MachineTimers } from '../../base/effects.js';
 import { packError, unpackError } from './error-codec.js';
 import type { Answer, DiskPort, Question } from './messages.js';
@@ -198,9 +199,4 @@ class DiskServer {
       this.#port.post({ kind: 'failed', error: packError(error) });
     }
   }
-}
-
-/** A Buffer that is cloned arrives as a Uint8Array. */
-function toBuffer({ buffer, byteOffset, length }: Uint8Array): Buffer {
-  return Buffer.from(buffer, byteOffset, length);
 }

@@ -5,6 +5,7 @@
 
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
+import { toBuffer } from '../../base/bytes.js';
 import type { ColdRows, ElementRange } from '../../base/cold-data.js';
 import type { Element } from '../../base/element.js';
 import { FatalMachineError } from '../../base/errors.js';
@@ -431,8 +432,4 @@ function ownState(state: StoredState): StoredState {
     replies: toBuffer(row.replies),
   }));
   return { ...state, sessions };
-}
-
-function toBuffer({ buffer, byteOffset, length }: Uint8Array): Buffer {
-  return Buffer.from(buffer, byteOffset, length);
 }

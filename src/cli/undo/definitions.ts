@@ -4,7 +4,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { argumentsOfDefinition, type CatalogItem } from '../../../sqlite-sm/internal.js';
 import { type Endpoint, isError, type Result } from '../import/endpoint.js';
-import { listIndexes, repairIndex } from '../import/indexes/holt-indexes.js';
+import { isIndex, listIndexes, repairIndex } from '../import/indexes/holt-indexes.js';
 import { textsOf } from '../import/indexes/source-indexes.js';
 import {
   addSynonyms,
@@ -131,9 +131,7 @@ const writers: Readonly<Record<Definition['kind'], Writer>> = {
     return undefined;
   },
   async 'synonym list'(holt, { definition }) {
-    // If the name is an alias now, another index would get them for good.
-    const indexes = await listIndexes(holt, [definition.db]);
-    if (!indexes.some(({ name }) => name === definition.name)) return 'its index does not exist';
+    if (!(await isIndex(holt, definition))) return 'its index does not exist';
     const missing = without(definition.value, await readSynonyms(holt, definition));
     return addSynonyms(holt, definition, missing);
   },

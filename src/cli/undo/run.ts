@@ -14,6 +14,7 @@ import { buildPastCluster } from '../history/index.js';
 import { Endpoint } from '../import/endpoint.js';
 import { partOfKeys } from '../import/target.js';
 import { Progress } from '../progress.js';
+import { say } from '../say.js';
 import { shellWord } from '../shell-word.js';
 import { withReplica } from '../snapshot.js';
 import { isSavedPast, readSavedPast, type SavedPast, savePast } from './saved-past.js';
@@ -103,11 +104,11 @@ async function compareAndAsk(
 ): Promise<boolean> {
   await withHolt(args, (holt) => undo.compare(holt));
   progress.end();
-  print(`Plan for ${args.connect}, from the state of ${new Date(reachedMs).toISOString()}:`);
-  for (const line of undo.planned.planLines) print(`  ${line}`);
+  say(`Plan for ${args.connect}, from the state of ${new Date(reachedMs).toISOString()}:`);
+  for (const line of undo.planned.planLines) say(`  ${line}`);
   const isEmpty = undo.planned.count('restore', 'replace', 'delete') === 0;
   if (isEmpty || args.dryRun) {
-    print(isEmpty ? 'nothing to do' : 'dry run: nothing was changed');
+    say(isEmpty ? 'nothing to do' : 'dry run: nothing was changed');
     return false;
   }
   if (args.yes || (await isConfirmed('undo'))) return true;
@@ -123,7 +124,7 @@ async function write(
   progress: Progress,
 ): Promise<void> {
   const again = `run it again${saved ? ` with --from ${shellWord(saved)} instead of --until` : ''}`;
-  print(`If this is interrupted, ${again}`);
+  say(`If this is interrupted, ${again}`);
   try {
     // A new connection, because the server may close one that is idle during the question.
     await withHolt(args, (holt) => undo.write(holt));
@@ -132,16 +133,11 @@ async function write(
     throw new DirectoryError(`The undo stopped: ${reason}. To continue, ${again}`, { cause });
   } finally {
     progress.end();
-    for (const line of undo.written.resultLines) print(line);
+    for (const line of undo.written.resultLines) say(line);
   }
-  if (undo.hasLeftOut) print(`To retry what was left out, ${again}`);
+  if (undo.hasLeftOut) say(`To retry what was left out, ${again}`);
   else if (saved !== undefined) fs.rmSync(saved, { recursive: true });
-  else if (args.from?.some(isSavedPast))
-    print(`Delete "${args.from[0]}" when you no longer need it`);
-}
-
-function print(line: string): void {
-  process.stdout.write(`${line}\n`);
+  else if (args.from?.some(isSavedPast)) say(`Delete "${args.from[0]}" when you no longer need it`);
 }
 
 function withHolt(

@@ -9,12 +9,8 @@ import {
 } from '../../../raft/entry.js';
 import type { ReplicaIdentity } from '../../../raft/identity.js';
 import { configurationOf, encodeMembership, type Membership } from '../../../raft/membership.js';
-import {
-  encodeHeaderAndRows,
-  messageHeaderBytes,
-  type Packet,
-  PacketReader,
-} from '../../../raft/net/wire.js';
+import { encodeHeaderAndRows, messageHeaderBytes, PacketReader } from '../../../raft/net/wire.js';
+import type { IncomingMessage } from '../../../raft/transport.js';
 import { GarblingPool } from '../../faults/garbling-pool.js';
 import { randomInteger, seededRandom } from '../../faults/seeded-random.js';
 import { entry } from '../log/journals.js';
@@ -124,7 +120,7 @@ function encode(message: Message): Buffer {
 }
 
 class Receiver {
-  readonly packets: Packet[] = [];
+  readonly packets: IncomingMessage[] = [];
   readonly pool = new GarblingPool(64 * 1024 * 1024);
   readonly reader = new PacketReader({
     pool: this.pool,
@@ -134,13 +130,13 @@ class Receiver {
   });
 }
 
-function received(chunks: readonly Buffer[]): Packet[] {
+function received(chunks: readonly Buffer[]): IncomingMessage[] {
   const receiver = new Receiver();
   for (const chunk of chunks) assert.equal(receiver.reader.feed(chunk), undefined);
   return receiver.packets;
 }
 
-function assertSame(packet: Packet | undefined, message: Message): void {
+function assertSame(packet: IncomingMessage | undefined, message: Message): void {
   assert.deepEqual(packet?.message, message);
   assert.equal(packet?.wallMs, wallMs);
   assert.deepEqual(packet?.entries, message.kind === 'append' ? message.entries : []);

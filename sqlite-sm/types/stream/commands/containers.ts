@@ -18,14 +18,6 @@ export function runContainer(containerOf: () => Command) {
   };
 }
 
-export function wrongSubcommand(containerName: string, args: readonly Buffer[]): ErrorReply {
-  const shown = (args[1] as Buffer).toString('utf8', 0, 128);
-  return errorReply(
-    `ERR unknown subcommand or wrong number of arguments for '${shown}'. ` +
-      `Try ${containerName} HELP.`,
-  );
-}
-
 export function noGroupReply(group: Buffer, key: Buffer): ErrorReply {
   return errorReply(`NOGROUP No such consumer group '${group}' for key name '${key}'`);
 }

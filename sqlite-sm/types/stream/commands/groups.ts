@@ -13,7 +13,7 @@ import { type Integer, parseInteger } from '../../../base/integers.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
 import { eventsOfEach } from '../../../keyspace/command-api/event-rules.js';
-import { helpReply } from '../../../keyspace/command-api/help.js';
+import { helpReply, wrongSubcommand } from '../../../keyspace/command-api/help.js';
 import { commandRows } from '../../../keyspace/command-api/rows.js';
 import { register, secondKey } from '../../../keyspace/command-api/table.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
@@ -22,7 +22,7 @@ import { type Stream, streamType } from '../stream.js';
 import { type Group, unknownCount } from '../stream-groups.js';
 import { parseId } from '../stream-ids.js';
 import { invalidId, parseAnyId } from './arguments.js';
-import { noGroupReply, runContainer, wrongSubcommand } from './containers.js';
+import { noGroupReply, runContainer } from './containers.js';
 
 const noStream = errorReply(
   'ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use ' +

@@ -6,7 +6,7 @@ import { errors, mapReply, type Reply } from '../../../../resp/internal.js';
 import { parseInteger } from '../../../base/integers.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
-import { helpReply } from '../../../keyspace/command-api/help.js';
+import { helpReply, wrongSubcommand } from '../../../keyspace/command-api/help.js';
 import { commandRows } from '../../../keyspace/command-api/rows.js';
 import { register, secondKey } from '../../../keyspace/command-api/table.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
@@ -21,7 +21,7 @@ import {
 } from '../stream-groups.js';
 import { formatId, idMin } from '../stream-ids.js';
 import { entryReply } from './arguments.js';
-import { noGroupReply, runContainer, wrongSubcommand } from './containers.js';
+import { noGroupReply, runContainer } from './containers.js';
 
 const helpLines = [
   'CONSUMERS <key> <group>',

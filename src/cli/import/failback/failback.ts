@@ -10,6 +10,7 @@ import type { Access } from '../../../cluster/index.js';
 import { DirectoryError } from '../../../disk/index.js';
 import { type Address, addressText, parseAddress } from '../../../options/index.js';
 import { type AccessArguments, accessOf } from '../../access.js';
+import { say } from '../../say.js';
 import { withReplica } from '../../snapshot.js';
 import { timeoutMsOf } from '../cutover.js';
 import { parseRecord } from '../cutover-record.js';
@@ -284,8 +285,4 @@ class Failback {
 async function countWithoutExpiry(server: Endpoint): Promise<number> {
   const lines = String(await server.call('INFO', 'keyspace')).matchAll(/keys=(\d+),expires=(\d+)/g);
   return [...lines].reduce((sum, [, keys, expiring]) => sum + Number(keys) - Number(expiring), 0);
-}
-
-function say(text: string): void {
-  process.stdout.write(`${text}\n`);
 }

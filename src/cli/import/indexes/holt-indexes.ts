@@ -78,9 +78,7 @@ export async function repairIndex(
 ): Promise<string | undefined> {
   const { db, name, kind, args } = difference;
   if (kind === 'missing synonyms') {
-    // If the name is an alias, another index would get them for good.
-    const exists = (await listIndexes(holt, [db])).some((index) => index.name === name);
-    const refusal = exists
+    const refusal = (await isIndex(holt, difference))
       ? await addSynonyms(holt, difference, difference.synonyms!)
       : 'Holt has no index of this name';
     return refusal && `left out synonyms of the ${indexText(difference)}: ${refusal}`;
@@ -94,6 +92,11 @@ export async function repairIndex(
   const reply = args && (await attempt(holt, db, 'FT.CREATE', name, ...args));
   const isRefused = reply instanceof Error && reply.message !== indexExists.text;
   return isRefused ? leftOutText(difference, reply) : undefined;
+}
+
+/** Synonyms need this check: if the name is an alias, another index would get them for good. */
+export async function isIndex(holt: Caller, { db, name }: IndexName): Promise<boolean> {
+  return (await listIndexes(holt, [db])).some((index) => index.name === name);
 }
 
 export async function listIndexes(
