@@ -11,6 +11,7 @@ import {
 } from '../../../sqlite-sm/index.js';
 import { Filter } from '../../../sqlite-sm/types/vector-set/filter/filter.js';
 import { vectorSetType } from '../../../sqlite-sm/types/vector-set/vector-set.js';
+import { decode } from '../../../sqlite-sm/types/vector-set/vectors.js';
 import { VectorSetView } from '../../../sqlite-sm/types/vector-set/view.js';
 import { makeKeyspace } from '../keyspace-fixture.js';
 import {
@@ -152,7 +153,7 @@ describe('Vector sets', () => {
     assert.deepEqual([view.elementAt(1), view.elementAt(601)], [undefined, undefined]);
     const element = kept.elementAt(601)!;
     const vector = new Float32Array(2);
-    kept.decode(element, vector);
+    decode(kept.shape, element.value!, vector);
     assert.deepEqual([...vector, ...kept.vectorOf(element)], [0, -1, 0, 256 - 127]);
     const names: string[] = [];
     view.walk(599, ({ name }) => names.push(String(name)) > 0);
