@@ -97,6 +97,16 @@ export class MovePace {
     this.#hadClients = isLoad(rested);
   }
 
+  /** The time until the result is called is a wait, which is neither work nor rest. */
+  suspend(): () => void {
+    const worked = this.#interval;
+    return () => {
+      this.#endInterval();
+      const { commands, ms } = this.#start;
+      this.#start = { commands: commands - worked.commands, ms: ms - worked.ms };
+    };
+  }
+
   get #workShare(): number {
     const undisturbed = this.#inRest.perMs;
     const loss = undisturbed === 0 ? 0.5 : 1 - this.#inWork.perMs / undisturbed;

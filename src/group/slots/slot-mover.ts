@@ -240,10 +240,12 @@ export class SlotMover {
         continue;
       }
       if (this.#isOrderNew) {
+        const resume = this.#pace.suspend();
         yield* this.#pause(gatherMs);
         this.#check(term);
         this.#isOrderNew = false;
         if (this.#tasks.length > 1) yield* this.#prepareTargets(term);
+        resume();
       }
       const part = this.#nextPart();
       if (part === undefined) return;
@@ -481,14 +483,17 @@ export class SlotMover {
       yield* batches.done();
       const keys = yield* this.#nextKeys(term, copy);
       const sentMs = monotonicMs();
+      const resume = this.#pace.suspend();
       if (keys !== undefined) {
         yield* batches.send(keys);
         yield* batches.done();
       } else {
         yield* this.#askForNothing(term, target, slotMoveArgs.takeKeys(number, 0, noKeys));
       }
-      if (monotonicMs() - sentMs <= limitMs) return;
-      yield* this.#pause(retryMs);
+      const isPrompt = monotonicMs() - sentMs <= limitMs;
+      if (!isPrompt) yield* this.#pause(retryMs);
+      resume();
+      if (isPrompt) return;
     }
   }
 

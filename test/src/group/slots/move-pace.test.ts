@@ -6,6 +6,8 @@ interface Load {
   readonly inRest: number;
   readonly inWork: number;
   readonly batchMs?: number;
+  /** After each batch. */
+  readonly waitMs?: number;
 }
 
 /** A move on a virtual clock. */
@@ -20,7 +22,7 @@ class Move {
   });
 
   /** Runs for two minutes, and returns the share of that time in which it worked. */
-  run({ inRest, inWork, batchMs = 20 }: Load): number {
+  run({ inRest, inWork, batchMs = 20, waitMs = 0 }: Load): number {
     const startMs = this.nowMs;
     let workedMs = 0;
     while (this.nowMs < startMs + 120_000) {
@@ -31,6 +33,9 @@ class Move {
       }
       this.#pass(batchMs, inWork);
       workedMs += batchMs;
+      const resume = this.#pace.suspend();
+      this.#pass(waitMs, inWork);
+      resume();
     }
     return workedMs / (this.nowMs - startMs);
   }
@@ -49,6 +54,7 @@ describe('The pace of a slot move', () => {
     ['is lower if they lose a little', { inRest: 10, inWork: 7 }, 0.3, 0.5],
     ['is low if they lose much', { inRest: 20, inWork: 5 }, 0.1, 0.2],
     ['is not zero on a slow disk', { inRest: 0.3, inWork: 0.03, batchMs: 900 }, 0.09, 0.2],
+    ['needs no rest for waiting', { inRest: 20, inWork: 5, waitMs: 100 }, 0.07, 0.11],
   ] as const) {
     it(what, () => {
       const share = new Move().run(load);
