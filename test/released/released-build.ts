@@ -39,6 +39,8 @@ const commits = {
   '0.17.0': '9a97c1afd5edc9b600e789bd880356c9a35af86c',
   /** Apply version 19. */
   '0.19.0': '84c17f7a6dda65fde562cdb1b7b0ce356edc9994',
+  /** Apply version 20. */
+  '0.20.0': '54d596acf7c21f47fd12d11fcdcd10af0906849a',
 };
 
 type Release = keyof typeof commits;
@@ -52,6 +54,7 @@ const bundledWithTypes: readonly Release[] = [
   '0.16.0',
   '0.17.0',
   '0.19.0',
+  '0.20.0',
 ];
 const folders = ['lua', 'resp', 'raft', 'sqlite-sm', 'src', 'scripts'];
 const root = resolve(import.meta.dirname, '../../..');
