@@ -238,7 +238,11 @@ describe('Scheduled backups', function () {
     fs.closeSync(file);
     process.kill(damaged.pid, 'SIGCONT');
     await infoWith(server, (info) => info.get('backup_failures') === '1');
-    assert.match(server.log, /did not pass its verification.*data\.db.* has changed on the disk/);
+    // A copy that is behind the other group is opened, to apply entries, before its verification.
+    assert.match(
+      server.log,
+      /(its verification.*data\.db.* has changed on the disk|database of group . .* is damaged)/,
+    );
     await eventually(
       'the next attempt succeeds',
       () => backups().join() !== good && backups().length === 1,
