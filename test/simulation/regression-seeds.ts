@@ -22,7 +22,7 @@ export const regressionSeeds: readonly RegressionSeed[] = [
     mutant: 'last-frame-not-repeated',
   },
   {
-    seed: 9,
+    seed: 31,
     changes: { groups: 3 },
     found: 'after READONLY, a replica that does not know yet whose a slot is finds no key of it',
     mutant: 'reads-stay-where-slots-are-not-known',
