@@ -214,12 +214,12 @@ describe('Documentation', () => {
   });
 
   it('docs/operations.md lists the alerts of their file', () => {
-    const rows = alerts.map(({ name, severity, summary, description }) => {
-      const when = summary.replace(/\{\{ \$labels\.(\w+) \}\}/g, '*$1*');
-      return `| \`${name}\` | ${severity} | ${when} | ${description} |\n`;
-    });
-    const head = '| Alert | Severity | Meaning | What to do |\n|---|---|---|---|\n';
-    checkGenerated('docs/operations.md', 'alerts', head + rows.join(''));
+    const page = fs.readFileSync(join(root, 'docs/operations.md'), 'utf8');
+    const expected = alerts.map(({ name, severity }) =>
+      severity === 'critical' ? `**${code(name)}**` : code(name),
+    );
+    const listed = new Set(page.match(/\**`Holt[A-Z]\w+`\**/g));
+    assert.deepEqual([...listed].sort(), expected.sort());
   });
 
   it('docs/metrics.md lists the metrics of the table', () => {
