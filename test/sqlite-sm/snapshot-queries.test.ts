@@ -1,4 +1,4 @@
-// docs/snapshots.md, tried on a snapshot.
+// docs/snapshots.md and examples/snapshot-queries.sql, tried on a snapshot.
 
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
@@ -9,11 +9,13 @@ import { type Connection, Sqlite } from '../../sqlite-sm/storage/driver.js';
 import { MachineHarness, removeDirectories } from './machine-fixture.js';
 import { takeSnapshot } from './snapshot-fixture.js';
 
-const page = fs.readFileSync(
-  join(resolve(import.meta.dirname, '../../..'), 'docs/snapshots.md'),
-  'utf8',
-);
-const queries = [...page.matchAll(/```sql\n(.*?)```/gs)].map(([, sql]) => sql as string);
+const root = resolve(import.meta.dirname, '../../..');
+const page = fs.readFileSync(join(root, 'docs/snapshots.md'), 'utf8');
+const examples = fs.readFileSync(join(root, 'examples/snapshot-queries.sql'), 'utf8');
+const queries = [
+  ...[...page.matchAll(/```sql\n(.*?)```/gs)].map(([, sql]) => sql as string),
+  ...examples.match(/^SELECT .*?;$/gms)!,
+];
 
 describe('docs/snapshots.md', () => {
   let snapshot: Connection;
@@ -82,7 +84,7 @@ describe('docs/snapshots.md', () => {
   });
 
   it('finds the largest slots and values', () => {
-    const rows = run(2);
+    const rows = run(3);
     assert.deepEqual(rows[0], {
       slot: keySlot(Buffer.from('soon')),
       keys: 2,
@@ -102,7 +104,7 @@ describe('docs/snapshots.md', () => {
   });
 
   it('finds the largest hashes', () => {
-    assert.deepEqual(run(3), [
+    assert.deepEqual(run(2), [
       { name: 'large', fields: 4, bytes: 28 },
       { name: 'small', fields: 2, bytes: 8 },
     ]);
