@@ -82,7 +82,7 @@ export function clusterCommands(command: Argv): Argv {
     .option('wait', {
       type: 'boolean',
       default: true,
-      describe: 'Return when a change is carried out. With --no-wait: when it is recorded',
+      describe: 'By default, return when a change is complete. With --no-wait: when it is recorded',
     })
     .command(
       'init',

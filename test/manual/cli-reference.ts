@@ -85,6 +85,10 @@ export function subcommandReference(commands: readonly CommandNode[]): string {
 /** Under HOLT CLUSTER, these have other arguments or results than in the program. */
 const unlikeProgram = ['cluster status', 'cluster scale', 'cluster check-sharding'];
 
+/** The protocols of the program and the servers. Only HOLT HELP explains them. */
+const internal =
+  /^(?:IDENTITY|IMPORT-APPLY.*|BACKUP|LOANS (?:DECISION|RELEASE)|CLUSTER (?:CAPACITY|SCALE))\b/;
+
 /** `help`: the lines of HOLT HELP, in which the explanations are indented. */
 export function holtReference(help: readonly string[], commands: readonly CommandNode[]): string {
   const explained = commands
@@ -92,15 +96,19 @@ export function holtReference(help: readonly string[], commands: readonly Comman
     .filter((path) => path.startsWith('cluster ') && !unlikeProgram.includes(path));
   const rows: string[][] = [];
   const alike: string[] = [];
+  const internals = new Set<string>();
   for (const entry of help.join('\n').split(/\n(?=\S)/)) {
     const [usage, ...explanation] = entry.split(/\n +/);
     const path = usage!.split(' ', 2).join(' ').toLowerCase();
-    if (explained.includes(path)) alike.push(`\`${usage!.replace('CLUSTER ', '')}\``);
+    const [names] = internal.exec(usage!) ?? [];
+    if (names) for (const name of names.split(' | ')) internals.add(`\`HOLT ${name}\``);
+    else if (explained.includes(path)) alike.push(`\`${usage!.replace('CLUSTER ', '')}\``);
     else rows.push([`\`HOLT ${usage}\``, explanation.join(' ')]);
   }
   return (
     `${table(['Command', 'Effect'], rows).slice(1)}\n` +
     'These subcommands of `HOLT CLUSTER` have the same effect as in ' +
-    `[\`holt cluster\`](#holt-cluster): ${alike.join(', ')}.\n`
+    `[\`holt cluster\`](#holt-cluster): ${alike.join(', ')}.\n\n` +
+    `These are for the program and the servers themselves: ${[...internals].join(', ')}.\n`
   );
 }

@@ -11,7 +11,7 @@ import { whenSettled } from './when-settled.js';
 
 export const locksHelp = [
   'LOANS LIST',
-  '    Return the slots that this group has lent to commands over several groups, as JSON.',
+  '    Return the slots that this group has locked for commands over several groups, as JSON.',
   'LOANS DECISION <group> <loan>',
   '    Return what this replica has stored about a loan of that group, or an empty string.',
   'LOANS RELEASE <loan> [<decision>]',
