@@ -435,7 +435,7 @@ describe('Architecture', () => {
     const page = fs.readFileSync(join(root, 'docs/commands.md'), 'utf8');
     for (const { name } of [...dataCommands, ...serverCommands]) {
       assert(
-        page.includes(`\`${name.replace('|', ' ').toUpperCase()}\``),
+        page.includes(`\`${name.split('|')[0]!.toUpperCase()}\``),
         `docs/commands.md lacks ${name}`,
       );
     }

@@ -46,8 +46,8 @@ function commandRows(): string {
   const rows = [...new Set(commands.map(({ group }) => group))].sort().map((group) => {
     const names = commands
       .filter((command) => command.group === group)
-      .map(({ name }) => name.replace('|', ' ').toUpperCase());
-    return `| ${group} | ${names.sort().map(code).join(', ')} |\n`;
+      .map(({ name }) => name.split('|')[0]!.toUpperCase());
+    return `| ${group} | ${[...new Set(names)].sort().map(code).join(', ')} |\n`;
   });
   return `| Family | Commands |\n|---|---|\n${rows.join('')}`;
 }
