@@ -352,6 +352,7 @@ export class LiveState {
     const { counter } = this.#writeBack;
     const changes = counter.total;
     const onWritten: typeof done = (error, written) => {
+      this.#pace.onCopyEnded();
       if (error === undefined && counter === this.#writeBack.counter) {
         this.#snapshotChanges = changes;
       }
@@ -370,8 +371,9 @@ export class LiveState {
         return queueMicrotask(() => done(error, undefined));
       }
       // A write-back that was already under way does not include everything.
-      if (this.#savedIndex < index) this.save(write);
-      else this.#disk.writeSnapshot(directory, onWritten);
+      if (this.#savedIndex < index) return this.save(write);
+      this.#pace.onCopyBegun();
+      this.#disk.writeSnapshot(directory, onWritten);
     };
     // The check of the snapshot needs the checksums of the cold ranges.
     if (this.#status === 'open' && this.#writeBack.elements.rangeCount > 0) this.save(write);

@@ -7,6 +7,9 @@
 // - when nothing was applied for a second, because then it does not slow down clients
 // - after a minute, which is stretched as far as long values count less than their size
 //
+// While a snapshot is copied, the limits count from the beginning of the copy, and allow more log.
+// The copy cannot begin during a write-back, and later must save each page that one overwrites.
+//
 // Replicas apply the same entries, and all writes are slow while a majority is busy. So their
 // write-backs are staggered: when a load begins, each replica shortens its first interval according
 // to its position in the group. Later intervals have about the same length, which keeps them apart.
@@ -24,6 +27,8 @@ const randomShareMin = 0.95;
 const imminentShare = 0.9;
 /** A write-back slows a start down. But one that is interrupted again and again must get ahead. */
 const recoveryShare = 4;
+/** At the pace of disk/copy-pace.ts, a snapshot of 2 GiB is copied without a write-back. */
+const copyShare = 4;
 const entryBytes = 256;
 /**
  * Per byte, long values are applied again more than five times as fast as short commands, so this
@@ -91,6 +96,8 @@ export class WriteBackPace implements WriteBackSchedule {
   /** The value at the last check. */
   #seenBytes = 0;
   #firstMs = 0;
+  /** Set while a snapshot is copied: the counted bytes that were unsaved when that began. */
+  #bytesBeforeCopy: number | undefined;
   #cancelLook: (() => void) | undefined;
 
   constructor(options: WriteBackPaceOptions, begin: () => void) {
@@ -123,11 +130,21 @@ export class WriteBackPace implements WriteBackSchedule {
     this.#longBytes = 0;
     this.#repeatedBytes = 0;
     this.#seenBytes = 0;
+    if (this.#bytesBeforeCopy !== undefined) this.#bytesBeforeCopy = 0;
   }
 
   /** A snapshot is about to be taken, or was installed. */
   onSnapshot(): void {
     this.longBytesSinceSnapshot = 0;
+  }
+
+  onCopyBegun(): void {
+    this.#bytesBeforeCopy = this.#countedBytes;
+    this.#firstMs = this.#options.clock.monotonicMs();
+  }
+
+  onCopyEnded(): void {
+    this.#bytesBeforeCopy = undefined;
   }
 
   stop(): void {
@@ -137,8 +154,12 @@ export class WriteBackPace implements WriteBackSchedule {
 
   /** A write-back is due at 1. */
   get #progress(): number {
+    const { unsavedBytesMax } = this.#limits;
+    if (this.#bytesBeforeCopy !== undefined) {
+      return (this.#countedBytes - this.#bytesBeforeCopy) / (copyShare * unsavedBytesMax);
+    }
     const share = this.isRecovering() ? recoveryShare : this.#share;
-    return this.#countedBytes / (share * this.#limits.unsavedBytesMax);
+    return this.#countedBytes / (share * unsavedBytesMax);
   }
 
   get #countedBytes(): number {

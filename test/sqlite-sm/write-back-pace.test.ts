@@ -36,6 +36,23 @@ describe('The pace of write-backs', () => {
     assert.deepEqual(begun, [40, 60, 70]);
   });
 
+  it('counts anew and waits four times as long while a snapshot is copied', () => {
+    const timers = new ManualTimers();
+    const limits = { unsavedBytesMax: 10_000, waitMsMax: 60_000, lookMs: 1000 };
+    const begun: number[] = [];
+    let at = 1;
+    const pace = new WriteBackPace({ clock: timers, timers, random: () => 0.999, limits }, () => {
+      begun.push(at);
+      pace.onBegun();
+    });
+    for (; at <= 120; at++) {
+      if (at === 6) pace.onCopyBegun();
+      if (at === 105) pace.onCopyEnded();
+      pace.onApplied(1000 - 256);
+    }
+    assert.deepEqual(begun, [45, 85, 105, 115]);
+  });
+
   describe('of three replicas that apply the same entries', () => {
     const limits = { unsavedBytesMax: 90_000, waitMsMax: 60_000, lookMs: 1000 };
 

@@ -139,6 +139,36 @@ describe('A large write-back', () => {
     assert.deepEqual([subject.machine.savedIndex, subject.syncCount], [2, 0]);
   });
 
+  it('does not begin before a waiting snapshot is copied, although clients keep writing', () => {
+    const unsavedBytesMax = 40 * valueBytes;
+    subject = new Subject({
+      writeBackLimits: { unsavedBytesMax, waitMsMax: Number.POSITIVE_INFINITY, lookMs: 1000 },
+    });
+    const { machine, stepped, random } = subject;
+    const write = (): void => {
+      const index = machine.appliedIndex + 1;
+      const payload = encodeBatch([['SET', `key:${index % keyCount}`, 'c'.repeat(valueBytes)]]);
+      machine.apply({ index, term: 1, stamp: index, kind: 'command', payload });
+    };
+    subject.overwrite(keyCount, 'b');
+    write();
+    let snapshotIndex: number | undefined;
+    machine.writeSnapshot(makeDirectory(), (_error, written) => {
+      snapshotIndex = written!.index;
+    });
+    const saved = new Set<number>();
+    const writeUntil = (isDone: () => boolean): void =>
+      stepped.until(random, () => {
+        write();
+        saved.add(machine.savedIndex);
+        return isDone();
+      });
+    writeUntil(() => snapshotIndex !== undefined);
+    // The write-back that was under way, and the one that the snapshot needed.
+    assert.deepEqual([...saved], [1, 2, snapshotIndex]);
+    writeUntil(() => saved.size === 4);
+  });
+
   it('keeps values readable that are only in the file', () => {
     const memory = new MemoryBudget(0);
     subject = new Subject({ memory });
