@@ -49,7 +49,10 @@ export async function mixed(run: Run): Promise<void> {
   }
 }
 
-/** SETs from 200 clients before, while and after the servers take a snapshot of 2 GiB in turn. */
+/**
+ * SETs from 200 clients before, while and after the leader takes a snapshot of 2 GiB. Waiting for
+ * the followers' snapshots too would fill most disks with log.
+ */
 export function snapshot(run: Run, store: Store): Promise<void> {
   return withGroup(run, store, onlyAskedSnapshots, async ({ port }, group) => {
     const keys = Math.ceil((2 ** 31 * run.scale) / valueBytes);
@@ -59,12 +62,10 @@ export function snapshot(run: Run, store: Store): Promise<void> {
     const without = () => runLoad(port, { ...load, seconds: run.seconds ?? 20 });
     const before = await without();
     const ended = new AbortController();
-    const takeAll = async () => {
-      for (const server of group.servers) await group.snapshot([server]);
-    };
+    const leader = await group.leader();
     const [during] = await Promise.all([
       runLoad(port, { ...load, ended: ended.signal }),
-      takeAll().finally(() => ended.abort()),
+      group.snapshot([leader]).finally(() => ended.abort()),
     ]);
     const after = await without();
     run.results.add(store, 'snapshot', {
@@ -73,7 +74,7 @@ export function snapshot(run: Run, store: Store): Promise<void> {
       'SETs/s during': during.perSecond,
       'SETs/s after': after.perSecond,
       'p99 during, ms': during.p99Ms,
-      'duration of one, s': during.requests / during.perSecond / group.servers.length,
+      'duration, s': during.requests / during.perSecond,
     });
   });
 }
