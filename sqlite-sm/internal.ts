@@ -18,6 +18,7 @@ export { feedArgs } from './feeds/commands.js';
 export { noSuchFeed, streamSlotOf } from './feeds/definitions.js';
 export { feedDropped } from './feeds/delivery.js';
 export type { MachineFeeds } from './feeds/machine-feeds.js';
+export { isRefusableWrite } from './feeds/refusals.js';
 export {
   type FeedReport,
   type FeedStatistics,

@@ -11,7 +11,7 @@ import { FeedCapture } from './capture.js';
 import { canScan } from './initial-scan.js';
 import { outboxLimit } from './items.js';
 import { leaveSlots, onHandOver, packFeeds, takeFeeds } from './moved-feeds.js';
-import { isRefusing, refusalOfWrite } from './refusals.js';
+import { isRefusing, refusalOfKeys, refusalOfWrite } from './refusals.js';
 import { type FeedReport, feedReportOf } from './statistics.js';
 import { type FeedStatus, feedStatuses } from './status.js';
 
@@ -73,6 +73,11 @@ export class MachineFeeds {
   refusalOf(command: Command, db: number, args: readonly Buffer[]): ErrorReply | undefined {
     if (!this.mayRefuse) return undefined;
     return refusalOfWrite(this.#state.keyspace.feeds, command, db, args);
+  }
+
+  /** For a write that runs in another group, on copies of these keys. */
+  refusalOfKeys(keys: readonly NamedKey[]): ErrorReply | undefined {
+    return this.mayRefuse ? refusalOfKeys(this.#state.keyspace.feeds, keys) : undefined;
   }
 
   /** For the target of slots that were handed over. */

@@ -3,6 +3,7 @@
 
 import type { Buffer } from 'node:buffer';
 import { type ErrorReply, errorReply } from '../../resp/internal.js';
+import type { NamedKey } from '../base/named-key.js';
 import { arityFits, type Command } from '../keyspace/command-api/table.js';
 import { usedKeys } from '../keyspace/command-api/used-keys.js';
 import type { Feed, FeedCatalog } from '../keyspace/group-state/feed-catalog.js';
@@ -16,18 +17,28 @@ export function isRefusing(catalog: FeedCatalog, feed: Feed): boolean {
   return feed.definition.refusesWrites && isFilled(catalog, feed, 1 / 2);
 }
 
+/** Deletes may be needed to free the memory that the stream lacks. */
+export function isRefusableWrite({ isWrite, name }: Command): boolean {
+  return isWrite && name !== 'del' && name !== 'unlink';
+}
+
 export function refusalOfWrite(
   catalog: FeedCatalog,
   command: Command,
   db: number,
   args: readonly Buffer[],
 ): ErrorReply | undefined {
-  if (catalog.all.length === 0 || !command.isWrite || !arityFits(command, args.length)) {
+  if (catalog.all.length === 0 || !isRefusableWrite(command) || !arityFits(command, args.length)) {
     return undefined;
   }
-  // Deletes may be needed to free the memory that the stream lacks.
-  if (command.name === 'del' || command.name === 'unlink') return undefined;
-  const isRefused = usedKeys(command, db, args).some((key) =>
+  return refusalOfKeys(catalog, usedKeys(command, db, args));
+}
+
+export function refusalOfKeys(
+  catalog: FeedCatalog,
+  keys: readonly NamedKey[],
+): ErrorReply | undefined {
+  const isRefused = keys.some((key) =>
     catalog.matching(key.db, key.name).some((feed) => isRefusing(catalog, feed)),
   );
   return isRefused ? feedFull : undefined;

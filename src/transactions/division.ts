@@ -13,6 +13,7 @@ import {
   type DecodedTransaction,
   encodeCommand,
   encodeTransaction,
+  isRefusableWrite,
   type NamedKey,
   readKind,
   type SlotRange,
@@ -59,6 +60,8 @@ export interface Part {
    * Without `needsContents`: one of the client's commands is refused when there is no free space.
    */
   isGrowing: boolean;
+  /** With `needsContents`: the indexes in `commands` of the keys that a change feed may refuse. */
+  readonly written: number[];
 }
 
 export interface Division {
@@ -103,7 +106,7 @@ export function divide(
     const pieces: Pieces | undefined = isKeylessCall(call)
       ? keylessPiecesOf(call, view)
       : piecesOf(command, call, keys.map(groupOf), view, placeholders);
-    return { call, keys, pieces };
+    return { call, command, keys, pieces };
   });
   const parts = new Map<number, Part>();
   const partOf = (group: number): Part => {
@@ -114,6 +117,7 @@ export function divide(
         slots: [],
         locked: new Set(),
         isGrowing: false,
+        written: [],
       });
     }
     return parts.get(group)!;
@@ -125,12 +129,12 @@ export function divide(
   }
   if (parts.has(0)) return undefined;
   if (calls.some(({ pieces }) => pieces === undefined)) {
-    for (const key of keys) {
-      partOf(groupOf(key)).commands.push({
-        kind: readKind,
-        db: key.db,
-        args: [existsName, key.name],
-      });
+    for (const each of calls) {
+      for (const key of each.keys) {
+        const { commands, written } = partOf(groupOf(key));
+        if (isRefusableWrite(each.command)) written.push(commands.length);
+        commands.push({ kind: readKind, db: key.db, args: [existsName, key.name] });
+      }
     }
     const refusal = refusalOnCopies(transaction.commands);
     return { needsContents: true, refusal, parts, keys, merge: () => [] };

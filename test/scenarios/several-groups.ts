@@ -20,17 +20,21 @@ import { Flushes } from '../simulation/flushes.js';
 import { History } from '../simulation/history.js';
 import { makeMemoryDirectory } from '../simulation/memory-directory.js';
 import { groupsOf, MetadataUpdates } from '../simulation/metadata-updates.js';
-import { drawPlan } from '../simulation/plan.js';
+import { drawPlan, type Plan } from '../simulation/plan.js';
 import { type Asked, ScriptedClient } from '../simulation/scripted-client.js';
 import type { SimServer } from '../simulation/sim-server.js';
 import { Transcript } from '../simulation/transcript.js';
 import { Watchers } from '../simulation/watchers.js';
 
 /** For mocha: `it('…', playingWith(2, (groups) => { … }))`. */
-export function playingWith(count: number, play: (groups: SeveralGroups) => void): () => void {
+export function playingWith(
+  count: number,
+  play: (groups: SeveralGroups) => void,
+  changes: Partial<Plan> = {},
+): () => void {
   return () => {
     const directory = makeMemoryDirectory();
-    const groups = new SeveralGroups(count, directory);
+    const groups = new SeveralGroups(count, directory, changes);
     try {
       groups.settle();
       play(groups);
@@ -65,7 +69,7 @@ export class SeveralGroups {
   readonly #groups: readonly { readonly cluster: Cluster; readonly watcher: Watchers }[];
   #clients = 0;
 
-  constructor(count: number, scratch: string) {
+  constructor(count: number, scratch: string, changes: Partial<Plan> = {}) {
     const { world, network, transcript } = this;
     const ownership = new SlotOwnership();
     const locks = new LockChecker();
@@ -80,6 +84,7 @@ export class SeveralGroups {
       diskMsMax: 1,
       delayMsMax: 2,
       downMsMax: 0,
+      ...changes,
     };
     const shared = {
       world,

@@ -71,6 +71,7 @@ export class SimProxy {
     const context: Partial<ServerContext> = {
       process: { applyVersion: () => 11 } as ServerContext['process'],
       cluster: { audit: () => {} } as unknown as ServerContext['cluster'],
+      nowMs: () => clock.wallMs(),
       // HELLO asks for a role.
       topology: {} as ServerContext['topology'],
       tracking: this.#watch.tracking,

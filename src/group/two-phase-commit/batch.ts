@@ -111,7 +111,12 @@ export class Batch {
         ? transaction.commands.some(mayBringData)
         : part.isGrowing;
       const locked = [...part.locked].flat();
-      prepare.parts.push({ record: recordOf(part), isGrowing: mayGrow, locked });
+      prepare.parts.push({
+        record: recordOf(part),
+        isGrowing: mayGrow,
+        locked,
+        written: part.written,
+      });
       if (!division.needsContents) prepare.fetchedFrom = prepare.parts.length;
       if (division.correct !== undefined) prepare.hasGuesses = true;
     }

@@ -34,6 +34,8 @@ export interface PreparePart {
   readonly isGrowing: boolean;
   /** Slots to lock for its commands without keys. */
   readonly locked: readonly SlotRange[];
+  /** As in `Part`. Releases up to 0.20 neither send nor read it. */
+  readonly written: readonly number[];
 }
 
 /** Releases up to 0.12.2 do not send their version. They know all types up to this one. */
@@ -119,7 +121,7 @@ export function packMessage(message: LeaderMessage): Buffer {
   switch (message.kind) {
     case 'hold': {
       const { batchId, coordinator, stampMs, fetchedFrom, parts, hasGuesses } = message;
-      const packed = parts.map(({ record, isGrowing, locked }) => [record, isGrowing, locked]);
+      const packed = parts.map((part) => [part.record, part.isGrowing, part.locked, part.written]);
       return packedReply([
         'hold',
         batchId,
@@ -163,11 +165,12 @@ export function readMessage(body: Buffer): LeaderMessage {
         coordinatorVersion: numberOf(rest[6] ?? olderCoordinatorVersion),
         parts: listOf(rest[4]).map((part) => {
           // Release 0.5.0 sends two elements.
-          const [record, isGrowing, locked = []] = listOf(part);
+          const [record, isGrowing, locked = [], written = []] = listOf(part);
           return {
             record: bytesOf(record),
             isGrowing: isGrowing === true,
             locked: listOf(locked).map(rangeOf),
+            written: listOf(written).map(numberOf),
           };
         }),
         hasGuesses: rest[5] === true,

@@ -9,8 +9,10 @@
 
 import type { Reply } from '../../../resp/internal.js';
 import {
+  type DecodedTransaction,
   featuresAt,
   featureVersions,
+  type NamedKey,
   type PartOutcome,
   packRelease,
   readRelease,
@@ -51,7 +53,7 @@ import { longMs, type SlotLocks } from './slot-locks.js';
 
 export interface ParticipantOptions {
   readonly group: number;
-  readonly machine: Pick<SqliteStateMachine, 'twoPhase' | 'timeMs'>;
+  readonly machine: Pick<SqliteStateMachine, 'twoPhase' | 'timeMs' | 'feeds'>;
   readonly log: CommitLog;
   readonly locks: SlotLocks;
   /** Whether the group owns a slot, and is not handing it over. */
@@ -160,8 +162,8 @@ export class Participant {
   }
 
   /** Throws `FrameError`: an entry with an invalid part would crash every replica. */
-  #check({ record, isGrowing, locked }: PreparePart) {
-    const { owns, locks, capacity, versions } = this.#options;
+  #check({ record, isGrowing, locked, written }: PreparePart) {
+    const { owns, locks, capacity, versions, machine } = this.#options;
     const part = readTransaction(record);
     const hasKeyless = part.commands.some(isKeylessCall);
     if (hasKeyless && locked.length === 0) throw new FrameError('a part names no keys');
@@ -175,7 +177,8 @@ export class Participant {
     }
     const slots = [...slotsOf(part), ...slotsInRanges(locked)];
     const isFree = slots.every((slot) => owns(slot) && !locks.has(slot));
-    const reply = isGrowing ? capacity.refusal : undefined;
+    const shortage = isGrowing ? capacity.refusal : undefined;
+    const reply = shortage ?? machine.feeds.refusalOfKeys(keysAt(part, written));
     const refusal: PartOutcome | undefined = !isFree ? later : reply && { kind: 'refused', reply };
     return { slots, refusal, version };
   }
@@ -215,6 +218,15 @@ export class Participant {
     if (cluster.wasRemoved(coordinator)) onAnswer(never);
     else log.send(coordinator, { kind: 'ask', batchId, group, lock: number }, onAnswer);
   }
+}
+
+/** The dry run checks the other writes, but of a fetched part it sees only the keys. */
+function keysAt({ commands }: DecodedTransaction, indexes: readonly number[]): NamedKey[] {
+  return indexes.map((index) => {
+    const command = commands[index];
+    if (command?.args[1] === undefined) throw new FrameError('a part lacks a written key');
+    return { db: command.db, name: command.args[1] };
+  });
 }
 
 /** Throws `FrameError`: corrected parts are executed like prepared ones. */

@@ -19,7 +19,7 @@ function make(random: Random): Buffer {
   const bytes = (): Buffer => randomBytes(random, randomInteger(random, 0, 20));
   const parts = Array.from({ length: randomInteger(random, 0, 3) }, () => {
     const locked = random() < 0.5 ? [] : [[0, randomInteger(random, 0, 16383)] as const];
-    return { record: bytes(), isGrowing: random() < 0.5, locked };
+    return { record: bytes(), isGrowing: random() < 0.5, locked, written: [number()] };
   });
   const [batchId, group, stampMs] = [bytes().toString('hex'), number(), number()];
   const hasGuesses = random() < 0.5;
