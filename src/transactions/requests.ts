@@ -48,13 +48,16 @@ export interface CoordinatorRequest {
   readonly transaction: DecodedTransaction;
   /** As in `CrossGroupTransaction`. */
   readonly abortsOnError: boolean;
-  readonly isJoined?: boolean;
+  /** Its commands may be several requests of its client. */
+  readonly mayBeJoined?: boolean;
 }
 
 const abortsOnErrorFlag = 1;
 const historyFlag = 2;
 const copiesKeysFlag = 4;
 const joinedFlag = 8;
+/** Proxies before release 0.19.0 join commands without setting either flag. */
+const notJoinedFlag = 16;
 
 export function packRequest(
   transaction: CrossGroupTransaction,
@@ -64,7 +67,7 @@ export function packRequest(
   let flags = transaction.abortsOnError === true ? abortsOnErrorFlag : 0;
   if (history !== undefined) flags |= historyFlag;
   if (history?.copiesKeys === true) flags |= copiesKeysFlag;
-  if (history !== undefined && transaction.isJoined === true) flags |= joinedFlag;
+  if (history !== undefined) flags |= transaction.isJoined === true ? joinedFlag : notJoinedFlag;
   const head = Buffer.from([0, 0, flags, Math.min(history?.conflicts ?? 0, 0xff)]);
   head.writeUInt16LE(Math.min(tries, 0xffff));
   return Buffer.concat([head, recordWithUser(transaction)]);
@@ -88,12 +91,15 @@ export function readRequest(body: Buffer): CoordinatorRequest {
   if (body.length < 4) throw new FrameError('a two-phase commit request is truncated');
   const flags = body.readUInt8(2);
   const history = { conflicts: body.readUInt8(3), copiesKeys: (flags & copiesKeysFlag) !== 0 };
+  const transaction = readTransaction(body.subarray(4));
+  // A request that comes again after `mustCopy` is never joined, so that answer is not repeated.
+  const isUnmarked = (flags & (historyFlag | copiesKeysFlag | notJoinedFlag)) === historyFlag;
   return {
     tries: body.readUInt16LE(0),
     history: (flags & historyFlag) === 0 ? undefined : history,
     abortsOnError: (flags & abortsOnErrorFlag) !== 0,
-    isJoined: (flags & joinedFlag) !== 0,
-    transaction: readTransaction(body.subarray(4)),
+    mayBeJoined: (flags & joinedFlag) !== 0 || (isUnmarked && transaction.commands.length > 1),
+    transaction,
   };
 }
 

@@ -26,7 +26,7 @@ export class ReportedKeys {
 
   /** Whether the proxy has to send its commands one by one. */
   mustSeparate(request: CoordinatorRequest, { keys }: Division): boolean {
-    if (!request.isJoined) return false;
+    if (!request.mayBeJoined) return false;
     const ids = this.#idsOf(request, keys);
     return new Set(ids).size < ids.length;
   }
