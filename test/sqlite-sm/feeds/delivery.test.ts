@@ -105,6 +105,22 @@ describe('The delivery of a change feed', () => {
     assert.deepEqual(first.lines(), ['set a string create']);
   });
 
+  it('keeps less than 180 MiB in the outboxes of a group if all feeds are stuck [slow]', () => {
+    const numbers = Array.from({ length: feedLimits.feeds }, (_, at) => at);
+    for (const at of numbers) first.create(`s${at} PREFIX ${at}: VALUES BOTH`);
+    const { all } = first.machine.feeds;
+    const totalMiB = () => all.reduce((sum, { outbox }) => sum + outbox.byteLength, 0) / 2 ** 20;
+    // The worst case: the largest events, and each feed takes its share before the next begins.
+    for (const at of numbers) {
+      const key = `${at}:`.padEnd(feedLimits.keyBytes, 'k');
+      while (!all[at]!.isOverflowing) {
+        first.run('SET', key, 'v'.repeat(feedLimits.valueBytes));
+        assert(totalMiB() < 180, `${totalMiB()} MiB with ${at + 1} feeds`);
+      }
+      assert(all[at]!.outbox.byteLength >= 256 * 1024, `feed ${at} has less than its minimum`);
+    }
+  }).timeout(120_000);
+
   it('trims the stream by length and by age', () => {
     first.create('s MAXLEN 2 MAXAGE 10');
     first.do('INCR a', 'INCR a', 'INCR a');

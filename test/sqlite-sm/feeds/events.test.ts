@@ -182,6 +182,20 @@ describe('The events of a change feed', () => {
     expect('gap reason=stream-deleted', 'gap reason=swapdb');
   });
 
+  for (const line of ['DEL s', 'RENAME s t', 'MOVE s 1', 'PEXPIRE s 1']) {
+    it(`begin again with a gap, and keep counting, after ${line}`, () => {
+      group.create('s PREFIX a');
+      group.do('SET a 1');
+      group.deliver();
+      group.do(line, 'SET a 2');
+      group.nowMs += 2;
+      assert.deepEqual(
+        group.take().map(({ seq, event, reason }) => `${seq} ${reason ?? event}`),
+        ['2 stream-deleted', '3 set'],
+      );
+    });
+  }
+
   it('end in a gap behind the last lost change when the outbox is full', () => {
     Object.assign(feedLimits, { outboxBytes: 150, outboxBytesMin: 150 });
     group.create('s');
