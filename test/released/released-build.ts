@@ -41,6 +41,8 @@ const commits = {
   '0.19.0': '84c17f7a6dda65fde562cdb1b7b0ce356edc9994',
   /** Apply version 20. */
   '0.20.0': '54d596acf7c21f47fd12d11fcdcd10af0906849a',
+  /** Apply version 20. */
+  '0.20.1': 'ceda2c7cf0eaff7ab83d827bcee771ee50dc55e2',
 };
 
 type Release = keyof typeof commits;
@@ -55,6 +57,7 @@ const bundledWithTypes: readonly Release[] = [
   '0.17.0',
   '0.19.0',
   '0.20.0',
+  '0.20.1',
 ];
 const folders = ['lua', 'resp', 'raft', 'sqlite-sm', 'src', 'scripts'];
 const root = resolve(import.meta.dirname, '../../..');

@@ -34,7 +34,7 @@ export interface PreparePart {
   readonly isGrowing: boolean;
   /** Slots to lock for its commands without keys. */
   readonly locked: readonly SlotRange[];
-  /** As in `Part`. Releases up to 0.20 neither send nor read it. */
+  /** As in `Part`. Releases up to 0.20.1 neither send nor read it. */
   readonly written: readonly number[];
 }
 
