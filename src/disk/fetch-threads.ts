@@ -1,87 +1,100 @@
 // The threads that read cold data for the replicas of one thread.
 //
 // SQLite reads one page at a time, so a disk gets as many requests at once as there are threads.
-// They start while reads have to wait, and exit when they are idle, because each takes some
-// megabytes. Fetches take turns, so that a large one does not delay the others.
+// They start while reads have to wait, and exit when they are not needed, because each takes some
+// megabytes. They take their reads from shared slots (fetch-slots.ts). A fetch gets only some slots
+// at a time, so that a large one does not delay the others.
 
 import { Worker } from 'node:worker_threads';
 import type { RowFetch, RowFetcher } from '../../sqlite-sm/internal.js';
-import type { FetchAnswer, FetchQuestion } from './fetch-worker.js';
+import { FetchSlots, slotCount } from './fetch-slots.js';
+import type { FetchCommand, FetchMessage, FetchWorkerData } from './fetch-worker.js';
 import { noteFetchedBytes } from './garbage.js';
 import { ShortTurns } from './short-turns.js';
 
-/**
- * A message costs as much processor time as several reads. So a thread gets as many as it does in
- * this time, and more when many wait.
- */
-const batchMs = 4;
-const batchReadsMax = 16;
-const batchBytesMax = 256 * 1024;
+/** What one fetch may have in slots. It can always have a read for each thread. */
+const slotsPerFetchMax = 32;
+const bytesPerFetchMax = 1024 * 1024;
+/** Only for urgent fetches. */
+const reservedSlots = slotsPerFetchMax;
+/** Subtracted from the rank of an urgent read. */
+const urgency = 2 ** 52;
 const idleMs = 30_000;
 
 interface Queued {
   readonly path: string;
   readonly fetch: RowFetch<Buffer | undefined>;
-  /** The first of its reads that has not begun. */
+  /** The first of its reads that has no slot yet. */
   next: number;
+  /** Of its reads in slots. */
+  slotCount: number;
+  byteLength: number;
 }
 
 class FetchThread {
-  /** The files that it may have open. */
-  readonly paths = new Set<string>();
-  /** It has answered once. */
   hasStarted = false;
-  readonly #worker: Worker;
-  readonly #waiting: ((answer: FetchAnswer) => void)[] = [];
-  readonly #idleTimer = setTimeout(() => this.#onIdleTime(), idleMs).unref();
-  #isExiting = false;
+  isExiting = false;
+  readonly worker: Worker;
+  readonly #slots: FetchSlots;
+  /** The callbacks of `close`. */
+  readonly #closing: (() => void)[] = [];
 
-  constructor(program: URL, onExit: () => void) {
-    this.#worker = new Worker(program, { resourceLimits: { maxYoungGenerationSizeMb: 2 } });
-    this.#worker.on('message', (answer: FetchAnswer) => {
+  constructor(program: URL, number: number, slots: FetchSlots) {
+    const workerData: FetchWorkerData = { thread: number, memory: slots.memory };
+    const resourceLimits = { maxYoungGenerationSizeMb: 2 };
+    this.#slots = slots;
+    this.worker = new Worker(program, { workerData, resourceLimits });
+    this.worker.on('message', (message: FetchMessage) => {
       this.hasStarted = true;
-      this.#idleTimer.refresh();
-      this.#waiting.shift()!(answer);
-      if (this.#waiting.length === 0) this.#worker.unref();
+      if (message === 'closed') this.#closing.shift()!();
     });
-    // `exit` follows, and the reads of this thread fail.
-    this.#worker.on('error', () => {});
-    this.#worker.on('exit', () => {
-      this.#isExiting = true;
-      clearTimeout(this.#idleTimer);
-      for (const done of this.#waiting.splice(0)) done([]);
-      onExit();
+    // `exit` follows, and the read of this thread fails.
+    this.worker.on('error', () => {});
+    this.worker.on('exit', () => {
+      for (const done of this.#closing.splice(0)) done();
     });
   }
 
-  get isIdle(): boolean {
-    return this.#waiting.length === 0 && !this.#isExiting;
+  get isClosing(): boolean {
+    return this.#closing.length > 0;
   }
 
-  ask(question: FetchQuestion, done: (answer: FetchAnswer) => void): void {
-    this.#waiting.push(done);
-    this.#worker.ref();
-    if (!this.#isExiting) this.#worker.postMessage(question);
+  /** Calls back when the thread does not have this file open. */
+  close(path: string, done: () => void): void {
+    this.#closing.push(done);
+    this.#post({ close: path });
   }
 
-  #onIdleTime(): void {
-    if (!this.isIdle) return;
-    this.#isExiting = true;
-    void this.#worker.terminate();
+  exit(): void {
+    this.isExiting = true;
+    this.#post('exit');
+  }
+
+  #post(command: FetchCommand): void {
+    this.worker.postMessage(command);
+    this.#slots.announceMail();
   }
 }
 
 export class FetchThreads implements RowFetcher {
   readonly #countMax: () => number;
   readonly #program: URL;
-  #threads: FetchThread[] = [];
+  /** Its memory is untouched until the first read. */
+  readonly #slots = new FetchSlots();
+  readonly #freeSlots = Array.from({ length: slotCount }, (_, slot) => slot);
+  /** By slot, in the order in which they were offered. */
+  readonly #reads = new Map<number, readonly [Queued, at: number]>();
+  /** The fetches with reads that have no slot yet. */
   readonly #urgent = new Set<Queued>();
   readonly #ordinary = new Set<Queued>();
-  #queuedReads = 0;
+  readonly #threads = new Set<FetchThread>();
+  #lastThreadNumber = 0;
+  #lastRank = 0;
+  /** The most reads that were in slots at once since `#idleTimer` was set. */
+  #peakReads = 0;
+  #idleTimer: NodeJS.Timeout | undefined;
   /** No thread is started before then, because the last one could not start. */
   #retryAtMs = 0;
-  /** The moving average of a read's duration. */
-  #readMs = batchMs;
   #isDispatchDue = false;
   readonly #turns = new ShortTurns();
 
@@ -91,105 +104,173 @@ export class FetchThreads implements RowFetcher {
   }
 
   fetch(path: string, fetch: RowFetch<Buffer | undefined>): () => void {
-    const queued = { path, fetch, next: 0 };
+    const queued = { path, fetch, next: 0, slotCount: 0, byteLength: 0 };
     if (fetch.wanted.length > 0) this.#queueOf(queued).add(queued);
-    this.#queuedReads += fetch.wanted.length;
-    // The reads that were confirmed together leave together.
-    if (!this.#isDispatchDue) queueMicrotask(() => this.#dispatch());
-    this.#isDispatchDue = true;
-    return () => this.#cancel(queued);
+    this.#dispatchSoon();
+    return () => this.#cancel((other) => other === queued, [queued]);
   }
 
   close(path: string, done: () => void): void {
-    for (const queued of [...this.#urgent, ...this.#ordinary]) {
-      if (queued.path === path) this.#cancel(queued);
-    }
-    const threads = this.#threads.filter(({ paths }) => paths.has(path));
-    let left = threads.length;
+    this.#cancel((queued) => queued.path === path, [...this.#urgent, ...this.#ordinary]);
+    let left = this.#threads.size;
     if (left === 0) return done();
-    for (const thread of threads) {
-      thread.ask([path], () => {
-        thread.paths.delete(path);
-        if (--left === 0) this.#turns.add(done);
-        this.#dispatch();
+    for (const thread of this.#threads) {
+      thread.close(path, () => {
+        if (--left > 0) return;
+        this.#collect();
+        this.#turns.add(done);
       });
     }
+    this.#keepProcessAlive();
   }
 
   #queueOf({ fetch }: Queued): Set<Queued> {
     return fetch.isUrgent ? this.#urgent : this.#ordinary;
   }
 
-  #cancel(queued: Queued): void {
-    if (!this.#queueOf(queued).delete(queued)) return;
-    this.#queuedReads -= queued.fetch.wanted.length - queued.next;
+  #cancel(isCancelled: (queued: Queued) => boolean, waiting: readonly Queued[]): void {
+    for (const queued of waiting) if (isCancelled(queued)) this.#queueOf(queued).delete(queued);
+    for (const [slot, [queued]] of this.#reads) {
+      if (isCancelled(queued) && this.#slots.withdraw(slot)) this.#release(slot);
+    }
+    this.#dispatchSoon();
+  }
+
+  // ---------------------------------------------------------------------------- offering reads
+
+  /** The reads that were confirmed together leave together. */
+  #dispatchSoon(): void {
+    if (!this.#isDispatchDue) queueMicrotask(() => this.#dispatch());
+    this.#isDispatchDue = true;
   }
 
   #dispatch(): void {
     this.#isDispatchDue = false;
-    const idleCount = this.#countMax() - this.#threads.filter(({ isIdle }) => !isIdle).length;
-    const even = Math.ceil(this.#queuedReads / Math.max(2, idleCount));
-    const share = Math.min(batchReadsMax, Math.max(even, Math.floor(batchMs / this.#readMs)));
-    for (const thread of this.#threads) {
-      if (this.#queuedReads > 0 && thread.isIdle) this.#send(thread, this.#take(share));
-    }
-    if (this.#queuedReads === 0) return;
-    this.#grow();
-    while (this.#threads.length === 0 && this.#queuedReads > 0) this.#answer(this.#take(1), []);
+    this.#offerFrom(this.#urgent, 0);
+    this.#offerFrom(this.#ordinary, reservedSlots);
+    this.#peakReads = Math.max(this.#peakReads, this.#reads.size);
+    const offered = [...this.#reads.keys()].filter((slot) => this.#slots.isOffered(slot));
+    if (offered.length > 0 && this.#slots.wake(offered.length) === 0) this.#grow();
+    if (this.#threads.size === 0) for (const slot of offered) this.#fail(slot);
+    this.#keepProcessAlive();
   }
+
+  #offerFrom(queue: Set<Queued>, freeSlotsMin: number): void {
+    const served: Queued[] = [];
+    for (const queued of queue) {
+      if (this.#freeSlots.length <= freeSlotsMin) break;
+      while (this.#freeSlots.length > freeSlotsMin && this.#mayOffer(queued)) this.#offer(queued);
+      queue.delete(queued);
+      if (queued.next < queued.fetch.wanted.length) served.push(queued);
+    }
+    for (const queued of served) queue.add(queued);
+  }
+
+  #mayOffer({ fetch, next, slotCount, byteLength }: Queued): boolean {
+    if (next === fetch.wanted.length || slotCount === slotsPerFetchMax) return false;
+    return byteLength < bytesPerFetchMax || slotCount < this.#countMax();
+  }
+
+  #offer(queued: Queued): void {
+    const { path, fetch } = queued;
+    const slot = this.#freeSlots.pop()!;
+    const { rows, byteLength } = fetch.wanted[queued.next]!;
+    this.#reads.set(slot, [queued, queued.next++]);
+    queued.slotCount += 1;
+    queued.byteLength += byteLength;
+    this.#slots.offer(slot, ++this.#lastRank - (fetch.isUrgent ? urgency : 0), path, rows);
+  }
+
+  // ---------------------------------------------------------------------------- results
+
+  /** Copies the results of all finished slots into one buffer. */
+  #collect(): void {
+    this.#slots.resetReport();
+    const results: [slot: number, rows: Buffer][] = [];
+    let byteLength = 0;
+    for (const slot of this.#reads.keys()) {
+      const rows = this.#slots.resultOf(slot);
+      if (rows === undefined) continue;
+      results.push([slot, rows]);
+      byteLength += rows.length;
+    }
+    const copy = Buffer.allocUnsafeSlow(byteLength);
+    let end = 0;
+    for (const [slot, rows] of results) {
+      copy.set(rows, end);
+      this.#answer(slot, copy.subarray(end, end + rows.length));
+      end += rows.length;
+    }
+    this.#dispatchSoon();
+  }
+
+  #fail(slot: number): void {
+    this.#slots.withdraw(slot);
+    this.#answer(slot, undefined);
+  }
+
+  #answer(slot: number, rows: Buffer | undefined): void {
+    const [{ fetch }, at] = this.#reads.get(slot)!;
+    this.#release(slot);
+    this.#dispatchSoon();
+    this.#turns.add(() => {
+      noteFetchedBytes(rows?.length ?? 0);
+      fetch.onRows(at, rows);
+    });
+  }
+
+  #release(slot: number): void {
+    const [queued, at] = this.#reads.get(slot)!;
+    queued.slotCount -= 1;
+    queued.byteLength -= queued.fetch.wanted[at]!.byteLength;
+    this.#reads.delete(slot);
+    this.#freeSlots.push(slot);
+  }
+
+  // ---------------------------------------------------------------------------- threads
 
   /** One at a time, because a start takes the processor for tens of milliseconds. */
   #grow(): void {
-    if (this.#threads.length >= this.#countMax() || performance.now() < this.#retryAtMs) return;
-    if (this.#threads.some(({ hasStarted }) => !hasStarted)) return;
+    if (this.#threads.size >= this.#countMax() || performance.now() < this.#retryAtMs) return;
+    for (const { hasStarted } of this.#threads) if (!hasStarted) return;
+    const number = ++this.#lastThreadNumber;
+    let thread: FetchThread;
     try {
-      const thread = new FetchThread(this.#program, () => {
-        this.#threads = this.#threads.filter((other) => other !== thread);
-        if (!thread.hasStarted) this.#retryAtMs = performance.now() + idleMs;
-        this.#dispatch();
-      });
-      this.#threads.push(thread);
-      thread.ask([''], () => this.#dispatch());
+      thread = new FetchThread(this.#program, number, this.#slots);
     } catch {
       this.#retryAtMs = performance.now() + idleMs;
+      return;
     }
+    thread.worker.on('message', (message: FetchMessage) => {
+      if (typeof message === 'string') this.#collect();
+      else this.#answer(message[0], message[1] && Buffer.from(message[1]));
+    });
+    thread.worker.on('exit', () => this.#onExit(thread, number));
+    this.#threads.add(thread);
+    this.#idleTimer ??= setInterval(() => this.#shrink(), idleMs).unref();
   }
 
-  #take(count: number): [Queued, number][] {
-    const queue = this.#urgent.size > 0 ? this.#urgent : this.#ordinary;
-    const reads: [Queued, number][] = [];
-    let bytes = 0;
-    for (const queued of queue) {
-      bytes += queued.fetch.wanted[queued.next]!.byteLength;
-      const fits = reads.length < count && bytes <= batchBytesMax;
-      if (reads.length > 0 && !(fits && queued.path === reads[0]![0].path)) break;
-      reads.push([queued, queued.next++]);
-      queue.delete(queued);
-      if (queued.next < queued.fetch.wanted.length) queue.add(queued);
+  #onExit(thread: FetchThread, number: number): void {
+    this.#threads.delete(thread);
+    if (!thread.hasStarted) this.#retryAtMs = performance.now() + idleMs;
+    for (const slot of this.#reads.keys())
+      if (this.#slots.isTakenBy(slot, number)) this.#fail(slot);
+    this.#collect();
+    if (this.#threads.size > 0) return;
+    clearInterval(this.#idleTimer);
+    this.#idleTimer = undefined;
+  }
+
+  #shrink(): void {
+    const running = [...this.#threads].filter(({ isExiting }) => !isExiting);
+    for (const thread of running.slice(this.#peakReads)) thread.exit();
+    this.#peakReads = this.#reads.size;
+  }
+
+  #keepProcessAlive(): void {
+    for (const { worker, isClosing } of this.#threads) {
+      if (this.#reads.size > 0 || isClosing) worker.ref();
+      else worker.unref();
     }
-    this.#queuedReads -= reads.length;
-    return reads;
-  }
-
-  #send(thread: FetchThread, reads: readonly [Queued, number][]): void {
-    const { path } = reads[0]![0];
-    const sentMs = performance.now();
-    thread.paths.add(path);
-    thread.ask([path, ...reads.map(([{ fetch }, at]) => fetch.wanted[at]!.rows)], (answer) => {
-      this.#readMs += ((performance.now() - sentMs) / reads.length - this.#readMs) / 16;
-      this.#answer(reads, answer);
-      this.#dispatch();
-    });
-  }
-
-  #answer(reads: readonly [Queued, number][], [memory, ...lengths]: FetchAnswer): void {
-    this.#turns.add(() => {
-      noteFetchedBytes(memory?.byteLength ?? 0);
-      let start = 0;
-      for (const [place, [{ fetch }, at]] of reads.entries()) {
-        fetch.onRows(at, memory && Buffer.from(memory, start, lengths[place]));
-        start += lengths[place] ?? 0;
-      }
-    });
   }
 }

@@ -1,48 +1,92 @@
 // The program of a thread that reads cold data (`fetch-threads.ts`).
 
-import { parentPort } from 'node:worker_threads';
-import { type ColdRows, ReadConnection } from '../../sqlite-sm/storage/disk/index.js';
+import { parentPort, workerData } from 'node:worker_threads';
+import { ReadConnection } from '../../sqlite-sm/storage/disk/index.js';
+import { FetchSlots, type SlotMemory, slotBytes } from './fetch-slots.js';
 import { collectYoungGarbage } from './garbage.js';
 
-/** Without rows, the thread closes the file. */
-export type FetchQuestion = readonly [path: string, ...rows: ColdRows[]];
+export interface FetchWorkerData {
+  /** Above zero. */
+  readonly thread: number;
+  readonly memory: SlotMemory;
+}
 
-/** The rows one after another, and their lengths. Empty if reading has failed. */
-export type FetchAnswer = readonly [bytes?: ArrayBuffer, ...lengths: number[]];
+export type FetchCommand = { readonly close: string } | 'exit';
 
+/** `look`: slots may be finished. A result without bytes is that of a read that has failed. */
+export type FetchMessage = 'look' | 'closed' | readonly [slot: number, bytes?: ArrayBuffer];
+
+/** A message costs as much processor time as several reads, so one reports many of them. */
+const reportedTogether = 16;
+/** The result of a read that has taken longer is reported at once. */
+const fastReadMs = 1;
 /** Each read leaves copies of its bytes as garbage. */
 const uncollectedBytesMax = 512 * 1024;
-let uncollectedBytes = 0;
 
+const port = parentPort!;
+const { thread, memory } = workerData as FetchWorkerData;
+const slots = new FetchSlots(memory);
 const connections = new Map<string, ReadConnection>();
+let uncollectedBytes = 0;
+/** Undefined at first, because messages may have been sent during the start. */
+let seenMailCount: number | undefined;
+let isExiting = false;
 
-function read(path: string, wanted: readonly ColdRows[]): FetchAnswer {
+function post(message: FetchMessage, transferred?: ArrayBuffer): void {
+  port.postMessage(message, transferred && [transferred]);
+}
+
+function read(slot: number): void {
   try {
+    const path = slots.pathOf(slot);
     const connection = connections.get(path) ?? new ReadConnection(path);
     connections.set(path, connection);
-    const found = connection.readAll(wanted);
-    const lengths = found.map(({ length }) => length);
-    const bytes = Buffer.allocUnsafeSlow(lengths.reduce((sum, length) => sum + length));
-    let end = 0;
-    for (const rows of found) end += rows.copy(bytes, end);
-    return [bytes.buffer, ...lengths];
+    const rows = connection.read(slots.rowsOf(slot));
+    uncollectedBytes += rows.length;
+    if (rows.length <= slotBytes) return slots.finish(slot, rows);
+    const copy = Buffer.allocUnsafeSlow(rows.length);
+    copy.set(rows);
+    post([slot, copy.buffer], copy.buffer);
   } catch {
-    // The owner repeats the reads, and reports the error if they fail too.
-    return [];
+    // The owner repeats the read, and reports the error if that fails too.
+    post([slot]);
   }
 }
 
-function close(path: string): FetchAnswer {
-  connections.get(path)?.close();
-  connections.delete(path);
-  return [];
+/** Returns to the event loop only for messages, and after freeing its garbage. */
+function work(): void {
+  if (isExiting) return;
+  while (uncollectedBytes < uncollectedBytesMax) {
+    const { wakeCount } = slots;
+    if (slots.mailCount !== seenMailCount) break;
+    const slot = slots.take(thread);
+    if (slot === undefined) {
+      if (slots.claimReport(1)) post('look');
+      slots.sleep(wakeCount);
+      continue;
+    }
+    const startMs = performance.now();
+    read(slot);
+    const isFast = performance.now() - startMs < fastReadMs;
+    if (slots.claimReport(isFast ? reportedTogether : 1)) post('look');
+  }
+  seenMailCount = slots.mailCount;
+  if (uncollectedBytes >= uncollectedBytesMax) {
+    uncollectedBytes = 0;
+    collectYoungGarbage();
+  }
+  setImmediate(work);
 }
 
-parentPort?.on('message', ([path, ...wanted]: FetchQuestion) => {
-  const answer = wanted.length === 0 ? close(path) : read(path, wanted);
-  uncollectedBytes += answer[0]?.byteLength ?? 0;
-  parentPort!.postMessage(answer, answer[0] && [answer[0]]);
-  if (uncollectedBytes < uncollectedBytesMax) return;
-  uncollectedBytes = 0;
-  collectYoungGarbage();
+port.on('message', (command: FetchCommand) => {
+  if (command === 'exit') {
+    isExiting = true;
+    for (const connection of connections.values()) connection.close();
+    return port.close();
+  }
+  connections.get(command.close)?.close();
+  connections.delete(command.close);
+  post('closed');
 });
+post('look');
+setImmediate(work);

@@ -2,7 +2,7 @@
 
 import { Buffer } from 'node:buffer';
 import type { ColdRows } from '../../base/cold-data.js';
-import { Database, type WriteStatement } from '../database.js';
+import { Database } from '../database.js';
 import { ElementReader } from './element-reader.js';
 import { ValueReader } from './value-reader.js';
 
@@ -10,14 +10,10 @@ export class ReadConnection {
   readonly values: ValueReader;
   readonly elements: ElementReader;
   readonly #database: Database;
-  readonly #begin: WriteStatement;
-  readonly #end: WriteStatement;
 
   constructor(path: string) {
     this.#database = Database.openReader(path);
     try {
-      this.#begin = this.#database.prepareWrite('BEGIN');
-      this.#end = this.#database.prepareWrite('END');
       this.values = new ValueReader(this.#database);
       this.elements = new ElementReader(this.#database);
     } catch (error) {
@@ -31,16 +27,6 @@ export class ReadConnection {
     if (typeof rows !== 'number') return this.elements.readRange(rows);
     const value = this.values.read(rows);
     return value instanceof Uint8Array ? value : Buffer.alloc(0);
-  }
-
-  /** In one transaction, because each takes several system calls for its locks. */
-  readAll(wanted: readonly ColdRows[]): Buffer[] {
-    this.#begin.run();
-    try {
-      return wanted.map((rows) => this.read(rows));
-    } finally {
-      if (this.#database.inTransaction) this.#end.run();
-    }
   }
 
   close(): void {

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import { checkpointPages, Database } from '../../../sqlite-sm/storage/database.js';
 import { createSchema } from '../../../sqlite-sm/storage/schema.js';
+import { slotBytes } from '../../../src/disk/fetch-slots.js';
 import { FetchThreads } from '../../../src/disk/index.js';
 import { makeDirectory, removeDirectories } from '../../sqlite-sm/machine-fixture.js';
 
@@ -54,6 +56,66 @@ describe('The threads that fetch cold data', function () {
     const fetches = [fetch(all), fetch([7, 999]), fetch([8], true)];
     await Promise.all(fetches.map((each) => each.then((values) => results.push(values))));
     assert.deepEqual(results, [['8'], ['7', ''], all.map(String)]);
+  });
+
+  it('return the right bytes of short and long values to many fetches at once', async () => {
+    threads = new FetchThreads(() => 4);
+    const lengths = [0, 1, 4096, slotBytes - 1, slotBytes, slotBytes + 1, 300_000];
+    const values = lengths.map((length) => randomBytes(length));
+    for (const [at, value] of values.entries()) put(at + 1, value);
+    const fetchAll = (first: number) =>
+      new Promise<void>((resolve) => {
+        const chosen = Array.from({ length: 50 }, (_, at) => (first + at) % values.length);
+        const wanted = chosen.map((at) => ({ rows: at + 1, byteLength: lengths[at]! }));
+        const got = new Map<number, Buffer | undefined>();
+        const onRows = (at: number, bytes: Buffer | undefined) => {
+          assert(!got.has(at));
+          if (got.set(at, bytes).size < wanted.length) return;
+          // Only now, because the bytes must outlive the next use of their slot.
+          for (const [place, kept] of got) assert(kept?.equals(values[chosen[place]!]!));
+          resolve();
+        };
+        threads.fetch(path, { wanted, isUrgent: first % 5 === 0, onRows });
+      });
+    await Promise.all(Array.from({ length: 20 }, (_, first) => fetchAll(first)));
+  });
+
+  it('drop the reads of a cancelled fetch, and free their slots', async () => {
+    const wanted = Array.from({ length: 100 }, () => ({ rows: 1, byteLength: 1 }));
+    const onRows = () => assert.fail('It was cancelled');
+    // No thread has started yet, so none has begun a read.
+    for (let round = 0; round < 10; round++) {
+      const cancel = threads.fetch(path, { wanted, isUrgent: false, onRows });
+      await Promise.resolve();
+      cancel();
+    }
+    assert.deepEqual(await fetch([5]), ['5']);
+  });
+
+  it('close a file while a thread is starting, and open it again', async () => {
+    void fetch([1]);
+    await Promise.resolve();
+    await new Promise<void>((resolve) => threads.close(path, resolve));
+    assert.deepEqual(await fetch([2]), ['2']);
+  });
+
+  it('give back a read that fails, and go on', async () => {
+    const existing = path;
+    path = `${existing}.missing`;
+    const failed = fetch([1]);
+    path = existing;
+    assert.deepEqual(await Promise.all([failed, fetch([2])]), [[undefined], ['2']]);
+  });
+
+  it('give back the read of a thread that dies, and start another', async () => {
+    const slots = new URL('../../../src/disk/fetch-slots.js', import.meta.url);
+    const dying = `
+      import { parentPort, workerData } from 'node:worker_threads';
+      import { FetchSlots } from '${slots}';
+      parentPort.postMessage('look');
+      new FetchSlots(workerData.memory).take(workerData.thread);`;
+    threads = new FetchThreads(() => 1, new URL(`data:text/javascript,${encodeURI(dying)}`));
+    assert.deepEqual(await fetch([1, 2]), [undefined, undefined]);
   });
 
   it('give their reads back when they cannot start', async () => {
