@@ -1,10 +1,12 @@
 // The memory through which a thread of groups gives reads to its fetch threads, and gets their
 // results (docs/decisions/memory.md#cold-reads).
 //
-//   free ── offer ──▶ offered ── take ──▶ taken by a thread ── finish ──▶ finished ──▶ free
+//   offer ──▶ offered ── take ──▶ taken by a thread ── finish ──▶ finished
+//                └── withdraw ──▶ withdrawn
 //
 // A slot's bytes hold the path of the file while it is offered, and the rows when it is finished.
-// Only the owner offers and frees slots.
+// A read that fails or has a long result stays taken, and its thread sends a message instead. Only
+// the owner knows which slots it may offer again.
 
 import type { ColdRows } from '../../sqlite-sm/storage/disk/index.js';
 
@@ -13,7 +15,7 @@ export const slotCount = 128;
 export const slotBytes = 8 * 1024;
 
 /** The states of a slot. A positive one is the number of the thread that has taken it. */
-const free = 0;
+const withdrawn = 0;
 const offered = -1;
 const finished = -2;
 
@@ -27,7 +29,7 @@ const finishedCounter = 2;
 const reportFlag = 3;
 const counterCount = 4;
 
-/** Its rank, and the four numbers of an `ElementRange`. */
+/** A request consists of its rank and the four numbers of an `ElementRange`. */
 const requestNumbers = 5;
 /** In the place of the type code. */
 const stringCode = -1;
@@ -61,7 +63,7 @@ export class FetchSlots {
 
   // ---------------------------------------------------------------------------- the owner
 
-  /** Threads take the lowest rank first. Call `wake` afterwards. */
+  /** Threads take the lowest rank first. A negative one is urgent. Call `wake` afterwards. */
   offer(slot: number, rank: number, path: string, rows: ColdRows): void {
     const { states, lengths, requests } = this.memory;
     const numbers =
@@ -73,9 +75,9 @@ export class FetchSlots {
     Atomics.store(states, slot, offered);
   }
 
-  /** Frees a slot unless a thread has taken it. Returns whether it did. */
+  /** Returns false if a thread has already taken the slot. */
   withdraw(slot: number): boolean {
-    return Atomics.compareExchange(this.memory.states, slot, offered, free) === offered;
+    return Atomics.compareExchange(this.memory.states, slot, offered, withdrawn) === offered;
   }
 
   /** Wakes up to `count` threads, and returns how many were asleep. */
@@ -140,6 +142,10 @@ export class FetchSlots {
       if (best === undefined) return undefined;
       if (Atomics.compareExchange(states, best, offered, thread) === offered) return best;
     }
+  }
+
+  isUrgent(slot: number): boolean {
+    return this.memory.requests[slot * requestNumbers]! < 0;
   }
 
   pathOf(slot: number): string {

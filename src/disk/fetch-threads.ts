@@ -12,8 +12,8 @@ import type { FetchCommand, FetchMessage, FetchWorkerData } from './fetch-worker
 import { noteFetchedBytes } from './garbage.js';
 import { ShortTurns } from './short-turns.js';
 
-/** What one fetch may have in slots. It can always have a read for each thread. */
 const slotsPerFetchMax = 32;
+/** Beyond this size of its reads in slots, a fetch has only one read for each thread. */
 const bytesPerFetchMax = 1024 * 1024;
 /** Only for urgent fetches. */
 const reservedSlots = slotsPerFetchMax;
@@ -231,7 +231,8 @@ export class FetchThreads implements RowFetcher {
 
   /** One at a time, because a start takes the processor for tens of milliseconds. */
   #grow(): void {
-    if (this.#threads.size >= this.#countMax() || performance.now() < this.#retryAtMs) return;
+    if (this.#threads.size >= Math.min(this.#reads.size, this.#countMax())) return;
+    if (performance.now() < this.#retryAtMs) return;
     for (const { hasStarted } of this.#threads) if (!hasStarted) return;
     const number = ++this.#lastThreadNumber;
     let thread: FetchThread;
@@ -242,8 +243,10 @@ export class FetchThreads implements RowFetcher {
       return;
     }
     thread.worker.on('message', (message: FetchMessage) => {
-      if (typeof message === 'string') this.#collect();
-      else this.#answer(message[0], message[1] && Buffer.from(message[1]));
+      // Also for a long result, or a series of them would keep short ones waiting.
+      this.#collect();
+      if (typeof message !== 'string')
+        this.#answer(message[0], message[1] && Buffer.from(message[1]));
     });
     thread.worker.on('exit', () => this.#onExit(thread, number));
     this.#threads.add(thread);

@@ -18,7 +18,7 @@ export type FetchMessage = 'look' | 'closed' | readonly [slot: number, bytes?: A
 
 /** A message costs as much processor time as several reads, so one reports many of them. */
 const reportedTogether = 16;
-/** The result of a read that has taken longer is reported at once. */
+/** The result of a slower read is reported at once, and so is an urgent one. */
 const fastReadMs = 1;
 /** Each read leaves copies of its bytes as garbage. */
 const uncollectedBytesMax = 512 * 1024;
@@ -65,10 +65,11 @@ function work(): void {
       slots.sleep(wakeCount);
       continue;
     }
+    const isUrgent = slots.isUrgent(slot);
     const startMs = performance.now();
     read(slot);
-    const isFast = performance.now() - startMs < fastReadMs;
-    if (slots.claimReport(isFast ? reportedTogether : 1)) post('look');
+    const mayWait = !isUrgent && performance.now() - startMs < fastReadMs;
+    if (slots.claimReport(mayWait ? reportedTogether : 1)) post('look');
   }
   seenMailCount = slots.mailCount;
   if (uncollectedBytes >= uncollectedBytesMax) {

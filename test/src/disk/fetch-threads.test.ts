@@ -80,6 +80,14 @@ describe('The threads that fetch cold data', function () {
     await Promise.all(Array.from({ length: 20 }, (_, first) => fetchAll(first)));
   });
 
+  it('report a short result before the long ones that follow it', async () => {
+    put(1, Buffer.alloc(slotBytes + 1));
+    const order: number[] = [];
+    // The first read opens the file, and a result that has taken so long is reported anyway.
+    await Promise.all([1, 2, 1, 1, 1].map((id) => fetch([id]).then(() => order.push(id))));
+    assert.deepEqual(order.slice(2), [1, 1, 1]);
+  });
+
   it('drop the reads of a cancelled fetch, and free their slots', async () => {
     const wanted = Array.from({ length: 100 }, () => ({ rows: 1, byteLength: 1 }));
     const onRows = () => assert.fail('It was cancelled');
