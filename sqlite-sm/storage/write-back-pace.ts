@@ -8,7 +8,8 @@
 // - after a minute, which is stretched as far as long values count less than their size
 //
 // While a snapshot is copied, the limits count from the beginning of the copy, and allow more log.
-// The copy cannot begin during a write-back, and later must save each page that one overwrites.
+// A write-back would delay that beginning, or make the copy take pages out of order before they are
+// overwritten.
 //
 // Replicas apply the same entries, and all writes are slow while a majority is busy. So their
 // write-backs are staggered: when a load begins, each replica shortens its first interval according
@@ -27,7 +28,7 @@ const randomShareMin = 0.95;
 const imminentShare = 0.9;
 /** A write-back slows a start down. But one that is interrupted again and again must get ahead. */
 const recoveryShare = 4;
-/** At the pace of disk/copy-pace.ts, a snapshot of 2 GiB is copied without a write-back. */
+/** Under heavy writing, about 2 GiB are copied while this much is applied (disk/copy-pace.ts). */
 const copyShare = 4;
 const entryBytes = 256;
 /**

@@ -27,8 +27,8 @@ export const notKnown = 1;
  */
 export const notReached = 2;
 /**
- * It had no effect, because its element moves cannot be split. It comes again as `copiesKeys`.
- * Joined commands come again one by one.
+ * It had no effect, because its element moves cannot be split, or because it may be joined and
+ * repeats a key of a change feed. It comes again as `copiesKeys`, or one by one if it is joined.
  */
 export const mustCopy = 3;
 
@@ -56,7 +56,10 @@ const abortsOnErrorFlag = 1;
 const historyFlag = 2;
 const copiesKeysFlag = 4;
 const joinedFlag = 8;
-/** Proxies before release 0.19.0 join commands without setting either flag. */
+/**
+ * Proxies before release 0.19.0 set neither flag, even when they join commands. Up to 0.20.1 they
+ * lack this one, so their transactions must be treated as possibly joined too.
+ */
 const notJoinedFlag = 16;
 
 export function packRequest(
@@ -92,7 +95,7 @@ export function readRequest(body: Buffer): CoordinatorRequest {
   const flags = body.readUInt8(2);
   const history = { conflicts: body.readUInt8(3), copiesKeys: (flags & copiesKeysFlag) !== 0 };
   const transaction = readTransaction(body.subarray(4));
-  // A request that comes again after `mustCopy` is never joined, so that answer is not repeated.
+  // Only a request that is sent alone has `copiesKeys`. It must not get `mustCopy` again.
   const isUnmarked = (flags & (historyFlag | copiesKeysFlag | notJoinedFlag)) === historyFlag;
   return {
     tries: body.readUInt16LE(0),

@@ -178,6 +178,7 @@ export class Participant {
     const slots = [...slotsOf(part), ...slotsInRanges(locked)];
     const isFree = slots.every((slot) => owns(slot) && !locks.has(slot));
     const shortage = isGrowing ? capacity.refusal : undefined;
+    // The dry run checks other writes, but that of a fetched part only reads.
     const reply = shortage ?? machine.feeds.refusalOfKeys(keysAt(part, written));
     const refusal: PartOutcome | undefined = !isFree ? later : reply && { kind: 'refused', reply };
     return { slots, refusal, version };
@@ -220,7 +221,6 @@ export class Participant {
   }
 }
 
-/** The dry run checks the other writes, but of a fetched part it sees only the keys. */
 function keysAt({ commands }: DecodedTransaction, indexes: readonly number[]): NamedKey[] {
   return indexes.map((index) => {
     const command = commands[index];
