@@ -127,12 +127,14 @@ function findByTests(mutant: Mutant, tests: string): string | undefined {
   const hint = hints[mutant.name];
   plant(mutant, copy);
   const hinted = typeof hint === 'string' ? firstFailure(tests, copy, hint, true) : undefined;
-  const finding = hinted ?? firstFailure(tests, copy);
+  const finding = (hinted ?? firstFailure(tests, copy))?.fullTitle;
   uproot(mutant, copy);
   if (finding === undefined || soundTests.has(finding)) return finding;
   // The title of a failed hook selects no test.
   const unrelated = firstFailure(tests, copy, finding.includes('" hook') ? undefined : finding);
-  if (unrelated !== undefined) throw new Error(`This fails without the bug: ${unrelated}`);
+  if (unrelated !== undefined) {
+    throw new Error(`This fails without the bug: ${unrelated.fullTitle}\n${unrelated.err.stack}`);
+  }
   soundTests.add(finding);
   return finding;
 }

@@ -3,9 +3,14 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 
+interface Failure {
+  readonly fullTitle: string;
+  readonly err: { readonly stack?: string };
+}
+
 interface MochaReport {
   readonly stats: { readonly passes: number };
-  readonly failures: readonly { readonly fullTitle: string }[];
+  readonly failures: readonly Failure[];
 }
 
 /** Long, because others may use the machine. */
@@ -13,7 +18,7 @@ const testMsMax = 120_000;
 const hangMs = 600_000;
 
 /**
- * The name of the first test of `file` that fails, undefined when all pass. `file` is a path below
+ * The first test of `file` that fails, undefined when all pass. `file` is a path below
  * `test/` in the build, and `title` selects some of its tests. Throws when the tests do not run to
  * their end, or none is selected, unless `mayBeNone`.
  */
@@ -22,7 +27,7 @@ export function firstFailure(
   directory: string,
   title?: string,
   mayBeNone = false,
-): string | undefined {
+): Failure | undefined {
   const { stdout, stderr, error } = spawnSync(
     process.execPath,
     [
@@ -49,5 +54,5 @@ export function firstFailure(
   const [failure] = report.failures;
   const isEmpty = failure === undefined && report.stats.passes === 0;
   if (isEmpty && !mayBeNone) throw new Error(`${file} has no test "${title ?? ''}"`);
-  return failure?.fullTitle;
+  return failure;
 }
