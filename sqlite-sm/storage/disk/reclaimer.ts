@@ -69,7 +69,8 @@ export class Reclaimer {
   #run(): void {
     const { isIdle, attempt, onCommit } = this.#options;
     this.#isLate = !isIdle();
-    if (this.#isLate) return;
+    // During the pause the file may have filled again, and a copy of it may have begun.
+    if (this.#isLate || !this.#hasWork()) return;
     attempt(() => this.#work());
     onCommit();
     this.start();

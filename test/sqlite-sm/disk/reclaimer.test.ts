@@ -103,6 +103,24 @@ describe('Free space in live.db', () => {
     assert(fs.statSync(`${snapshot}/data.db`).size < MiB);
   });
 
+  it('that was used again is not won back during a snapshot', async () => {
+    for (let i = 0; i < 47; i++) model.delete(`key:${i}`);
+    model.writeBack(disk, random);
+    for (let i = 0; i < 47; i++) model.set(`key:${i}`, Buffer.alloc(MiB / 2, `${i}`));
+    model.writeBack(disk, random);
+    const snapshot = makeDirectory();
+    let result: Error | 'written' | undefined;
+    disk.writeSnapshot(snapshot, (error) => {
+      result = error ?? 'written';
+    });
+    while (result === undefined) {
+      // The timer that the deletions have set fires only after the copy has begun.
+      if (timers.pending > 0 && fs.existsSync(`${snapshot}/data.db`)) timers.fire();
+      await new Promise((resolve) => setImmediate(resolve));
+    }
+    assert.equal(result, 'written');
+  });
+
   it('is won back although one write-back follows another', () => {
     model.flushAll();
     model.writeBack(disk, random);
