@@ -13,6 +13,7 @@ import { runLoad } from './beyond-memory/load.js';
 import { command } from './beyond-memory/requests.js';
 import { cpuSeconds } from './cpu-time.js';
 import { makeDirectory } from './directory.js';
+import { longestPauseMs, resetPauses } from './group/pauses.js';
 import { RunningGroup } from './group/running-group.js';
 import { median } from './median.js';
 import { ratioText } from './scaling/clusters.js';
@@ -149,6 +150,7 @@ async function initial(): Promise<void> {
   await runLoad(port, { clients: 4, pipeline: 500, requests: Number(options.keys), exchange });
   // The write-back of these keys is not part of the measurement.
   await cluster.snapshot(cluster.servers);
+  await resetPauses(cluster);
   const waits: number[] = [];
   const durationMs = await millisecondsOf(async () => {
     await feed('CREATE existing PREFIX old: VALUES NEW INITIAL');
@@ -156,6 +158,9 @@ async function initial(): Promise<void> {
       waits.push(await millisecondsOf(() => reader.command('GET', `old:${waits.length}`)));
     }
   });
+  const long = waits.flatMap((ms, at) => (ms > 30 ? [`${at}: ${ms.toFixed(0)}`] : []));
+  console.log(`Of ${waits.length} GETs, these took over 30 ms: ${long.join(', ')}`);
+  console.log(`The longest pause of a server's event loop: ${await longestPauseMs(cluster)} ms`);
   waits.sort((one, other) => one - other);
   const at = (share: number) => waits[Math.ceil(share * waits.length) - 1]!.toFixed(1);
   const events = `${await infoOf('existing', 'seq')} events in ${Math.round(durationMs)} ms`;
