@@ -88,7 +88,15 @@ describe('Programs in TypeScript', () => {
     assert.deepEqual(breaksBetween(readExports(releasedTypes('0.15.0')), present), []);
   });
 
-  for (const release of ['0.14.3', '0.16.0', '0.17.0', '0.19.0', '0.20.0', '0.20.1'] as const) {
+  for (const release of [
+    '0.14.3',
+    '0.16.0',
+    '0.17.0',
+    '0.19.0',
+    '0.20.0',
+    '0.20.1',
+    '0.20.2',
+  ] as const) {
     it(`find every export of ${release}, with its type [slow]`, () => {
       assert.deepEqual(breaksBetween(readExports(releasedTypes(release)), present), []);
     });

@@ -43,6 +43,8 @@ const commits = {
   '0.20.0': '54d596acf7c21f47fd12d11fcdcd10af0906849a',
   /** Apply version 20. */
   '0.20.1': 'ceda2c7cf0eaff7ab83d827bcee771ee50dc55e2',
+  /** Apply version 20. */
+  '0.20.2': '51bdd72685ed4b0159b2a653ee470070d1bd4832',
 };
 
 type Release = keyof typeof commits;
@@ -58,6 +60,7 @@ const bundledWithTypes: readonly Release[] = [
   '0.19.0',
   '0.20.0',
   '0.20.1',
+  '0.20.2',
 ];
 const folders = ['lua', 'resp', 'raft', 'sqlite-sm', 'src', 'scripts'];
 const root = resolve(import.meta.dirname, '../../..');

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: holt
 description: A replicated, durable store for Redis clients
-version: 0.20.2
-appVersion: 0.20.2
+version: 0.21.0
+appVersion: 0.21.0
 kubeVersion: ">=1.25.0-0"
