@@ -10,14 +10,17 @@ interface Waiting {
 }
 
 export class PendingReads {
-  /** By the ReadIndex round that will confirm them. Rounds are confirmed in order. */
-  #unconfirmed = new Map<number, unknown[]>();
+  /**
+   * The ReadIndex round that is under way, and the next one. The outdated tables of a `Map` would
+   * keep all answered reads alive until the next full garbage collection.
+   */
+  #unconfirmed: { readonly round: number; readonly contexts: unknown[] }[] = [];
   #confirmed: Waiting[] = [];
 
   add(round: number, context: unknown): void {
-    const contexts = this.#unconfirmed.get(round);
-    if (contexts === undefined) this.#unconfirmed.set(round, [context]);
-    else contexts.push(context);
+    const last = this.#unconfirmed.at(-1);
+    if (last?.round === round) last.contexts.push(context);
+    else this.#unconfirmed.push({ round, contexts: [context] });
   }
 
   /** Waits for the entry (index, term) to be applied. */
@@ -33,9 +36,9 @@ export class PendingReads {
   }
 
   confirm(round: number, index: LogIndex): void {
-    const contexts = this.#unconfirmed.get(round);
-    if (contexts === undefined) return;
-    this.#unconfirmed.delete(round);
+    const at = this.#unconfirmed.findIndex((waiting) => waiting.round === round);
+    if (at < 0) return;
+    const { contexts } = this.#unconfirmed.splice(at, 1)[0]!;
     this.#confirmed.push({ index, term: undefined, contexts });
   }
 
@@ -69,8 +72,8 @@ export class PendingReads {
    * The leadership has ended: reads that were not answered yet have to be asked again, elsewhere.
    */
   dropAll(): unknown[] {
-    const lost = [...this.#unconfirmed.values(), ...this.#confirmed.map((w) => w.contexts)].flat();
-    this.#unconfirmed.clear();
+    const lost = [...this.#unconfirmed, ...this.#confirmed].flatMap(({ contexts }) => contexts);
+    this.#unconfirmed = [];
     this.#confirmed = [];
     return lost;
   }

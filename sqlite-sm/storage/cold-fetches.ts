@@ -4,6 +4,7 @@
 // their data may have changed, or may still be cold.
 
 import type { Buffer } from 'node:buffer';
+import { ChurnMap } from '../base/churn-map.js';
 import type { ColdData } from '../base/cold-data.js';
 import type { MachineClock, MachineTimers } from '../base/effects.js';
 import type { ColdCounts } from './cold-counts.js';
@@ -40,7 +41,7 @@ const checkMs = 1000;
 
 export class ColdFetches {
   readonly #options: ColdFetchesOptions;
-  readonly #running = new Set<Fetch>();
+  readonly #running = new ChurnMap<Fetch, true>();
   /** Work that waits for the end of an entry, or for the next slice. */
   #steps: (() => void)[] = [];
   #isScheduled = false;
@@ -82,7 +83,7 @@ export class ColdFetches {
       cancel,
       left: wanted.length,
     };
-    this.#running.add(fetch);
+    this.#running.set(fetch, true);
     if (wanted.length === 0) this.#giveUp(fetch);
     this.#checkLater();
     return () => {
@@ -117,7 +118,7 @@ export class ColdFetches {
     this.#cancelCheck?.();
     this.#cancelCheck = undefined;
     this.#silentChecks = 0;
-    for (const fetch of this.#running) this.#giveUp(fetch);
+    for (const fetch of this.#running.keys()) this.#giveUp(fetch);
   }
 
   #keep(fetch: Fetch, data: ColdData, bytes: Buffer): void {
@@ -165,7 +166,7 @@ export class ColdFetches {
       // Otherwise answers have come, and wait for a long entry.
       if (this.#steps.length === 0) this.#silentChecks += 1;
       this.#checkLater();
-      if (this.isStalled) for (const fetch of this.#running) this.#giveUp(fetch);
+      if (this.isStalled) for (const fetch of this.#running.keys()) this.#giveUp(fetch);
     });
   }
 }

@@ -6,7 +6,7 @@
 // at a time, so that a large one does not delay the others.
 
 import { Worker } from 'node:worker_threads';
-import type { RowFetch, RowFetcher } from '../../sqlite-sm/internal.js';
+import { ChurnMap, type RowFetch, type RowFetcher } from '../../sqlite-sm/internal.js';
 import { FetchSlots, slotCount } from './fetch-slots.js';
 import type { FetchCommand, FetchMessage, FetchWorkerData } from './fetch-worker.js';
 import { noteFetchedBytes } from './garbage.js';
@@ -83,10 +83,10 @@ export class FetchThreads implements RowFetcher {
   readonly #slots = new FetchSlots();
   readonly #freeSlots = Array.from({ length: slotCount }, (_, slot) => slot);
   /** By slot, in the order in which they were offered. */
-  readonly #reads = new Map<number, readonly [Queued, at: number]>();
+  readonly #reads = new ChurnMap<number, readonly [Queued, at: number]>();
   /** The fetches with reads that have no slot yet. */
-  readonly #urgent = new Set<Queued>();
-  readonly #ordinary = new Set<Queued>();
+  readonly #urgent = new ChurnMap<Queued, true>();
+  readonly #ordinary = new ChurnMap<Queued, true>();
   readonly #threads = new Set<FetchThread>();
   #lastThreadNumber = 0;
   #lastRank = 0;
@@ -105,13 +105,14 @@ export class FetchThreads implements RowFetcher {
 
   fetch(path: string, fetch: RowFetch<Buffer | undefined>): () => void {
     const queued = { path, fetch, next: 0, slotCount: 0, byteLength: 0 };
-    if (fetch.wanted.length > 0) this.#queueOf(queued).add(queued);
+    if (fetch.wanted.length > 0) this.#queueOf(queued).set(queued, true);
     this.#dispatchSoon();
     return () => this.#cancel((other) => other === queued, [queued]);
   }
 
   close(path: string, done: () => void): void {
-    this.#cancel((queued) => queued.path === path, [...this.#urgent, ...this.#ordinary]);
+    const waiting = [...this.#urgent.keys(), ...this.#ordinary.keys()];
+    this.#cancel((queued) => queued.path === path, waiting);
     let left = this.#threads.size;
     if (left === 0) return done();
     for (const thread of this.#threads) {
@@ -124,13 +125,14 @@ export class FetchThreads implements RowFetcher {
     this.#keepProcessAlive();
   }
 
-  #queueOf({ fetch }: Queued): Set<Queued> {
+  #queueOf({ fetch }: Queued): ChurnMap<Queued, true> {
     return fetch.isUrgent ? this.#urgent : this.#ordinary;
   }
 
   #cancel(isCancelled: (queued: Queued) => boolean, waiting: readonly Queued[]): void {
     for (const queued of waiting) if (isCancelled(queued)) this.#queueOf(queued).delete(queued);
-    for (const [slot, [queued]] of this.#reads) {
+    for (const slot of this.#reads.keys()) {
+      const [queued] = this.#reads.get(slot)!;
       if (isCancelled(queued) && this.#slots.withdraw(slot)) this.#release(slot);
     }
     this.#dispatchSoon();
@@ -155,15 +157,15 @@ export class FetchThreads implements RowFetcher {
     this.#keepProcessAlive();
   }
 
-  #offerFrom(queue: Set<Queued>, freeSlotsMin: number): void {
+  #offerFrom(queue: ChurnMap<Queued, true>, freeSlotsMin: number): void {
     const served: Queued[] = [];
-    for (const queued of queue) {
+    for (const queued of queue.keys()) {
       if (this.#freeSlots.length <= freeSlotsMin) break;
       while (this.#freeSlots.length > freeSlotsMin && this.#mayOffer(queued)) this.#offer(queued);
       queue.delete(queued);
       if (queued.next < queued.fetch.wanted.length) served.push(queued);
     }
-    for (const queued of served) queue.add(queued);
+    for (const queued of served) queue.set(queued, true);
   }
 
   #mayOffer({ fetch, next, slotCount, byteLength }: Queued): boolean {

@@ -7,6 +7,7 @@
 // state. Their data is fetched in parallel. A read that resumes passes all checks again.
 
 import {
+  ChurnMap,
   type ColdData,
   coldByteLength,
   type SqliteStateMachine,
@@ -71,7 +72,7 @@ const fetchesPerReadMax = 16;
 
 export class ColdReads {
   readonly #options: ColdReadsOptions;
-  readonly #queues = new Map<ReplyTarget, Map<number, Queue>>();
+  readonly #queues = new ChurnMap<ReplyTarget, ChurnMap<number, Queue>>();
   /** Small reads do not wait behind large ones, which also wait for slow clients. */
   readonly #small = new Lane(() => false);
   readonly #large = new Lane(() => unsentReplies.byteLength >= memoryShares.pinnedBytes);
@@ -138,7 +139,7 @@ export class ColdReads {
   #open(pending: PendingRead): Queue {
     const { connection, client } = pending;
     const queue = { connection, client, reads: [waitingOf(pending)], examined: 1, byteLength: 0 };
-    const ofConnection = this.#queues.get(connection) ?? new Map<number, Queue>();
+    const ofConnection = this.#queues.get(connection) ?? new ChurnMap<number, Queue>();
     this.#queues.set(connection, ofConnection.set(client, queue));
     return queue;
   }
