@@ -4,6 +4,8 @@ import fs from 'node:fs';
 import { performance } from 'node:perf_hooks';
 
 const saturatedShare = 0.8;
+/** Larger batches relieve a saturated thread. It must not return to small ones because of that. */
+const relievedShare = 0.5;
 const sampleMs = 50;
 
 let hasSchedulerStatistics = process.platform === 'linux';
@@ -13,7 +15,8 @@ export function isThreadSaturated(): boolean {
   const atMs = performance.now();
   if (atMs - sample.atMs >= sampleMs) {
     const busyMs = runnableMs() ?? performance.eventLoopUtilization().active;
-    const isSaturated = busyMs - sample.busyMs >= saturatedShare * (atMs - sample.atMs);
+    const share = sample.isSaturated ? relievedShare : saturatedShare;
+    const isSaturated = busyMs - sample.busyMs >= share * (atMs - sample.atMs);
     sample = { atMs, busyMs, isSaturated };
   }
   return sample.isSaturated;

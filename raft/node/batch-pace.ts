@@ -10,7 +10,7 @@
 import type { Timers } from '../effects/effects.js';
 
 const usual = { share: 0.5, waitMsMax: 1 };
-const contended = { share: 0.8, waitMsMax: 4 };
+const contended = { share: 0.8, waitMsMax: 10 };
 /** With fewer commands under way the group is not busy, and a wait would only add latency. */
 const busyCommandsMin = 8;
 /** The peak is multiplied by this for each entry, so that it follows a falling load. */

@@ -8,12 +8,15 @@ import type { Journal, LogWriter } from '../log/index.js';
  * or a follower would write twice for each message.
  */
 const checkMs = 25;
+/** The groups of a saturated thread take turns, and each would write twice for every entry. */
+const saturatedCheckMs = 250;
 
 export class IdleFrame {
   readonly #journal: Pick<Journal, 'endsInEmptyFrame' | 'lastFrameNumber'>;
   readonly #writer: Pick<LogWriter, 'isBusy' | 'writeEmptyFrame'>;
   readonly #timers: Pick<Timers, 'after'>;
   readonly #isRunning: () => boolean;
+  readonly #isSaturated: () => boolean;
   #cancel: (() => void) | undefined;
 
   /** `isRunning`: false when the replica stops, which ends the log itself. */
@@ -22,11 +25,13 @@ export class IdleFrame {
     writer: Pick<LogWriter, 'isBusy' | 'writeEmptyFrame'>,
     timers: Pick<Timers, 'after'>,
     isRunning: () => boolean,
+    isSaturated: () => boolean,
   ) {
     this.#journal = journal;
     this.#writer = writer;
     this.#timers = timers;
     this.#isRunning = isRunning;
+    this.#isSaturated = isSaturated;
   }
 
   /** To be called in each turn, when its writes have begun. */
@@ -34,7 +39,7 @@ export class IdleFrame {
     if (this.#cancel !== undefined || this.#writer.isBusy || this.#journal.endsInEmptyFrame) return;
     // The timer is not restarted for each write, which would cost more than the checks.
     const { lastFrameNumber } = this.#journal;
-    this.#cancel = this.#timers.after(checkMs, () => {
+    this.#cancel = this.#timers.after(this.#isSaturated() ? saturatedCheckMs : checkMs, () => {
       this.#cancel = undefined;
       if (!this.#isRunning() || this.#writer.isBusy) return;
       if (this.#journal.lastFrameNumber === lastFrameNumber) this.#writer.writeEmptyFrame();

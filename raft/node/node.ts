@@ -213,7 +213,8 @@ export class RaftNode {
     );
     this.#intake = this.#createIntake();
     const isRunning = (): boolean => this.#phase === 'running';
-    this.#idleFrame = new IdleFrame(journal, this.#writer, config.timers, isRunning);
+    const isSaturated = (): boolean => config.sharedPace?.isSaturated === true;
+    this.#idleFrame = new IdleFrame(journal, this.#writer, config.timers, isRunning, isSaturated);
     this.#logCheck = new LogCheck({
       journal,
       reader: this.#reader,

@@ -11,10 +11,10 @@ import type { Timers } from '../effects/effects.js';
 
 /** The share of the busy groups that may have a batch in flight, rounded up. */
 const inFlightShare = 1 / 8;
-/** The queue advances at least this often, however slow the answers are. */
-const timeoutMs = 5;
+/** The queue advances at least this often. A commit among saturated servers takes up to 10 ms. */
+const timeoutMs = 25;
 /** A batch of this size gains little from waiting. */
-const fullCommands = 64;
+const fullCommands = 128;
 const fullBytes = 64 * 1024;
 /** With fewer overlapping commands in each group, a wait would only add latency. */
 const overlapMin = 8;
@@ -57,6 +57,10 @@ export class SharedPace {
   constructor(timers: Pick<Timers, 'after'>, isSaturated: () => boolean) {
     this.#timers = timers;
     this.#isSaturated = isSaturated;
+  }
+
+  get isSaturated(): boolean {
+    return this.#isSaturated();
   }
 
   /** Whether busy followers compete with the leaders for a saturated thread. */

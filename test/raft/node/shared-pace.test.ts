@@ -53,7 +53,7 @@ describe('SharedPace', () => {
   it('does not delay the only busy group, an empty batch or a full one', () => {
     const { waits } = busyThread();
     assert.deepEqual([waits(0), waits(1, 0), waits(1)], [false, false, true]);
-    assert.deepEqual([waits(1, 64), waits(1, 5, 65_536)], [false, false]);
+    assert.deepEqual([waits(1, 128), waits(1, 5, 65_536)], [false, false]);
   });
 
   it('does not delay the pipelines of a single client after the others have left', () => {
@@ -103,6 +103,27 @@ describe('SharedPace', () => {
   });
 });
 
+describe('The log of a replica', () => {
+  it('gets no empty frames between the turns of a saturated thread, but one at the end', () => {
+    const writesOfTenEntries = (isSaturated: boolean): number => {
+      const sharedPace = new SharedPace(new ManualTimers(), () => isSaturated);
+      const cluster = new SimCluster(new SimWorld(1), { sharedPace });
+      cluster.boot();
+      const leader = cluster.untilLeader();
+      cluster.world.run(1000);
+      leader.logWriteMs.length = 0;
+      for (let count = 0; count < 10; count++) {
+        cluster.propose(leader, 50);
+        cluster.world.run(100);
+      }
+      cluster.world.run(500);
+      assert(leader.storage.journal.endsInEmptyFrame);
+      return leader.logWriteMs.length;
+    };
+    assert.deepEqual([false, true].map(writesOfTenEntries), [20, 11]);
+  });
+});
+
 describe('A leader that waits for another group of its thread', () => {
   function waitingLeader() {
     const thread = busyThread();
@@ -134,7 +155,7 @@ describe('A leader that waits for another group of its thread', () => {
 
   it('sends a full entry at once', () => {
     const { cluster, leader, areAcknowledged } = waitingLeader();
-    for (let count = 0; count < 61; count++) cluster.propose(leader, 50);
+    for (let count = 0; count < 125; count++) cluster.propose(leader, 50);
     const { lastIndex } = leader.node.status();
     cluster.world.run(1);
     assert.equal(leader.node.status().lastIndex, lastIndex + 1);
