@@ -53,8 +53,10 @@ export async function measureScaling(
   };
   const date = new Date().toISOString().slice(0, 10);
   const count = rounds === 1 ? 'one round' : `medians of ${rounds} rounds`;
+  // The lines of the manual have at most 100 columns.
+  const machine = describeMachine(directory).replace(', Node.js', ',\nNode.js');
   const caption = (tree: string): string =>
-    `Measured on ${date}, ${commitText(tree)}: ${count}.\n${describeMachine(directory)}.`;
+    `Measured on ${date}, ${commitText(tree)}: ${count}.\n${machine}.`;
   const ownCaption = caption(root);
   for (const [name, measure] of Object.entries(tables)) {
     if (!parts.includes(name)) continue;
