@@ -26,7 +26,7 @@ for (const isLocal of [false, true]) {
       client.send('MSET a 1 {a}2 2');
       proxy.world.run(1);
       client.send('INCR a');
-      proxy.world.run(3);
+      proxy.world.run(23);
       assert.equal(client.take(), '');
       proxy.world.run(10);
       assert.equal(client.take(), '+OK :2');
@@ -44,8 +44,8 @@ for (const isLocal of [false, true]) {
     it('send a batch as soon as it is full', () => {
       const leader = proxy.groups[1]!.leader!;
       leader.isStalled = true;
-      for (const expected of [0, 64]) {
-        proxy.client().send(...Array<string>(32).fill('MSET a 1 {a}2 2'));
+      for (const expected of [0, 128]) {
+        proxy.client().send(...Array<string>(64).fill('MSET a 1 {a}2 2'));
         proxy.world.run(2);
         assert.equal(leader.taken.length, expected);
       }
