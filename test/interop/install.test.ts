@@ -183,6 +183,8 @@ function checkFiles(project: string): void {
   visit('dist/bundles/shell.cjs');
   visit('dist/bundles/testing.d.cts');
   reached.add('dist/bundles/shared-script.js.cache');
+  // The manual links to these.
+  reached.add('examples/snapshot-queries.sql').add('sqlite-sm/types/README.md');
   const told = /^((docs|deploy)\/.*|[^/]+\/(README|DESIGN)\.md|[A-Z]+(\.md)?|package\.json)$/;
   const others = fs
     .readdirSync(holt, { recursive: true, encoding: 'utf8' })
