@@ -96,8 +96,10 @@ describe('A damaged live.db', () => {
   }
 
   it('is left out of a backup, which takes another replica', async () => {
-    overwriteMiddle(livePath());
-    await (await cluster.leader()).call('SET', 'one', 'more');
+    // Only the backup may find it, because the replica's port is closed while it rebuilds. So the
+    // write, which makes the backup need a new snapshot, adds no key to the index.
+    overwriteIndex();
+    await (await cluster.leader()).call('SET', 'short', shortValue);
     const to = join(cluster.directory, 'backup');
     const backup = await runHolt(['backup', '--connect', server.address, '--to', to]);
     assert.equal(backup.code, 0, backup.stderr);
