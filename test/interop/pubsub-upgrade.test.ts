@@ -30,6 +30,10 @@ describe('Messages beside a server of release 0.1.0', () => {
     const [subscriber, publisher] = [await connect(1), await connect(2)];
     const before = cluster.server(3).log.length;
     await subscriber.call('SUBSCRIBE', 'news');
+    // A count waits only a second for a server, and the first one also has to connect.
+    await eventually('the subscriber is counted', async () => {
+      return String(await publisher.call('PUBSUB', 'NUMSUB', 'news')) === 'news,1';
+    });
     for (let count = 0; count < 100; count += 1) {
       assert.equal(await publisher.call('PUBLISH', 'news', count), 1);
       assert.equal(String(((await subscriber.next()) as unknown[])[2]), String(count));
