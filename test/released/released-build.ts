@@ -45,6 +45,8 @@ const commits = {
   '0.20.1': 'ceda2c7cf0eaff7ab83d827bcee771ee50dc55e2',
   /** Apply version 20. */
   '0.20.2': '51bdd72685ed4b0159b2a653ee470070d1bd4832',
+  /** Apply version 20. */
+  '0.21.0': 'ef3bdf1f65d6848c44799c7301efa12b545fc210',
 };
 
 type Release = keyof typeof commits;
@@ -61,6 +63,7 @@ const bundledWithTypes: readonly Release[] = [
   '0.20.0',
   '0.20.1',
   '0.20.2',
+  '0.21.0',
 ];
 const folders = ['lua', 'resp', 'raft', 'sqlite-sm', 'src', 'scripts'];
 const root = resolve(import.meta.dirname, '../../..');
