@@ -9,17 +9,25 @@ const relievedShare = 0.5;
 const sampleMs = 50;
 
 let hasSchedulerStatistics = process.platform === 'linux';
-let sample = { atMs: 0, busyMs: 0, isSaturated: false };
 
-export function isThreadSaturated(): boolean {
-  const atMs = performance.now();
-  if (atMs - sample.atMs >= sampleMs) {
-    const busyMs = runnableMs() ?? performance.eventLoopUtilization().active;
-    const share = sample.isSaturated ? relievedShare : saturatedShare;
-    const isSaturated = busyMs - sample.busyMs >= share * (atMs - sample.atMs);
-    sample = { atMs, busyMs, isSaturated };
-  }
-  return sample.isSaturated;
+export const isThreadSaturated = saturationCheck(
+  () => performance.now(),
+  () => runnableMs() ?? performance.eventLoopUtilization().active,
+);
+
+/** `readBusyMs` returns the total time for which the thread has been busy. */
+export function saturationCheck(nowMs: () => number, readBusyMs: () => number): () => boolean {
+  let sample = { atMs: 0, busyMs: 0, isSaturated: false };
+  return () => {
+    const atMs = nowMs();
+    if (atMs - sample.atMs >= sampleMs) {
+      const busyMs = readBusyMs();
+      const share = sample.isSaturated ? relievedShare : saturatedShare;
+      const isSaturated = busyMs - sample.busyMs >= share * (atMs - sample.atMs);
+      sample = { atMs, busyMs, isSaturated };
+    }
+    return sample.isSaturated;
+  };
 }
 
 /**
