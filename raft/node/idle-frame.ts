@@ -16,7 +16,7 @@ export class IdleFrame {
   readonly #writer: Pick<LogWriter, 'isBusy' | 'writeEmptyFrame'>;
   readonly #timers: Pick<Timers, 'after'>;
   readonly #isRunning: () => boolean;
-  readonly #isSaturated: () => boolean;
+  readonly #takesTurns: () => boolean;
   #cancel: (() => void) | undefined;
 
   /** `isRunning`: false when the replica stops, which ends the log itself. */
@@ -25,13 +25,13 @@ export class IdleFrame {
     writer: Pick<LogWriter, 'isBusy' | 'writeEmptyFrame'>,
     timers: Pick<Timers, 'after'>,
     isRunning: () => boolean,
-    isSaturated: () => boolean,
+    takesTurns: () => boolean,
   ) {
     this.#journal = journal;
     this.#writer = writer;
     this.#timers = timers;
     this.#isRunning = isRunning;
-    this.#isSaturated = isSaturated;
+    this.#takesTurns = takesTurns;
   }
 
   /** To be called in each turn, when its writes have begun. */
@@ -39,7 +39,7 @@ export class IdleFrame {
     if (this.#cancel !== undefined || this.#writer.isBusy || this.#journal.endsInEmptyFrame) return;
     // The timer is not restarted for each write, which would cost more than the checks.
     const { lastFrameNumber } = this.#journal;
-    this.#cancel = this.#timers.after(this.#isSaturated() ? saturatedCheckMs : checkMs, () => {
+    this.#cancel = this.#timers.after(this.#takesTurns() ? saturatedCheckMs : checkMs, () => {
       this.#cancel = undefined;
       if (!this.#isRunning() || this.#writer.isBusy) return;
       if (this.#journal.lastFrameNumber === lastFrameNumber) this.#writer.writeEmptyFrame();

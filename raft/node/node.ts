@@ -213,8 +213,10 @@ export class RaftNode {
     );
     this.#intake = this.#createIntake();
     const isRunning = (): boolean => this.#phase === 'running';
-    const isSaturated = (): boolean => config.sharedPace?.isSaturated === true;
-    this.#idleFrame = new IdleFrame(journal, this.#writer, config.timers, isRunning, isSaturated);
+    // Not this node, which the thread would then keep in memory after it has stopped.
+    const token = {};
+    const takesTurns = (): boolean => config.sharedPace?.isSharedWithOthers(token) === true;
+    this.#idleFrame = new IdleFrame(journal, this.#writer, config.timers, isRunning, takesTurns);
     this.#logCheck = new LogCheck({
       journal,
       reader: this.#reader,

@@ -51,6 +51,7 @@ export class SharedPace {
   #timeouts = 0;
   /** Batches since a follower on this thread received entries. */
   #sinceFollowed = Number.POSITIVE_INFINITY;
+  #lastWriter: object | undefined;
   #cancelTimeout: (() => void) | undefined;
 
   /** `isSaturated`: whether processor time limits this thread. Otherwise no batch is queued. */
@@ -59,8 +60,14 @@ export class SharedPace {
     this.#isSaturated = isSaturated;
   }
 
-  get isSaturated(): boolean {
-    return this.#isSaturated();
+  /**
+   * Whether the thread is saturated and has several busy replicas. A replica asks this after its
+   * writes, so another one is busy if it was the last to ask.
+   */
+  isSharedWithOthers(replica: object): boolean {
+    const previous = this.#lastWriter ?? replica;
+    this.#lastWriter = replica;
+    return previous !== replica && this.#isSaturated();
   }
 
   /** Whether busy followers compete with the leaders for a saturated thread. */

@@ -101,6 +101,14 @@ describe('SharedPace', () => {
       assert(!pace.isContended);
     }
   });
+
+  it('is shared only while several replicas write on a saturated thread', () => {
+    const [a, b] = [{}, {}];
+    const answersOf = ({ pace }: { pace: SharedPace }) =>
+      [a, a, b, a, b, b].map((replica) => pace.isSharedWithOthers(replica));
+    assert.deepEqual(answersOf(busyThread()), [false, false, true, true, true, false]);
+    assert(!answersOf(busyThread(false)).includes(true));
+  });
 });
 
 describe('The log of a replica', () => {
