@@ -10,12 +10,7 @@
 
 import type { LogIndex, RaftCore } from '../core/index.js';
 import type { Journal } from '../log/index.js';
-import {
-  type SnapshotStatus,
-  type SnapshotTaken,
-  Snapshotter,
-  type SnapshotterConfig,
-} from '../snapshot/index.js';
+import { Snapshotter, type SnapshotterConfig } from '../snapshot/index.js';
 
 export interface CompactionOptions
   extends Omit<SnapshotterConfig, 'commitIndex' | 'journal' | 'onTaken'> {
@@ -28,14 +23,15 @@ export interface CompactionOptions
 }
 
 export class Compaction {
+  /** The log is cut after each of its snapshots. */
+  readonly snapshotter: Snapshotter;
   readonly #options: CompactionOptions;
-  readonly #snapshotter: Snapshotter;
   /** By `compactable`. It may have been so before the start. */
   #isHeldBack = true;
 
   constructor(options: CompactionOptions) {
     this.#options = options;
-    this.#snapshotter = new Snapshotter({
+    this.snapshotter = new Snapshotter({
       ...options,
       commitIndex: () => options.core.commitIndex,
       onTaken: (expectedBytes) => {
@@ -45,27 +41,9 @@ export class Compaction {
     });
   }
 
-  get status(): SnapshotStatus {
-    return this.#snapshotter.status;
-  }
-
-  /** Takes a snapshot when one is due and possible. Cheap enough to be called often. */
-  maybeTakeSnapshot(): void {
-    this.#snapshotter.maybeTake();
-  }
-
-  /** See `RaftNode.takeSnapshot`. */
-  takeSnapshot(done: SnapshotTaken): void {
-    this.#snapshotter.take(done);
-  }
-
   /** See `RaftNode.compactLog`. */
   retry(): void {
     if (this.#isHeldBack) this.#cutLog();
-  }
-
-  stop(): void {
-    this.#snapshotter.stop();
   }
 
   #cutLog(): void {

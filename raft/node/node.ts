@@ -257,7 +257,7 @@ export class RaftNode {
     this.#tickTimer.start();
     this.#cancelPeriods = timers.every(options.heartbeatPeriodMilliseconds, () => {
       this.#tickTimer.onPeriod();
-      this.#compaction.maybeTakeSnapshot();
+      this.#compaction.snapshotter.maybeTake();
     });
     this.#memberships.settle();
     this.#schedule();
@@ -356,7 +356,7 @@ export class RaftNode {
     this.#leadership.stop();
     this.#applier.stop();
     this.#exchange.stop();
-    this.#compaction.stop();
+    this.#compaction.snapshotter.stop();
     this.#config.transport.stop();
   }
 
@@ -500,7 +500,7 @@ export class RaftNode {
   // ---------------------------------------------------------------------------- snapshots
 
   get snapshotStatus(): SnapshotStatus {
-    return this.#compaction.status;
+    return this.#compaction.snapshotter.status;
   }
 
   /**
@@ -521,7 +521,7 @@ export class RaftNode {
    * snapshot may include less. Calls `done` when it is durable, or with an error.
    */
   takeSnapshot(done: SnapshotTaken): void {
-    this.#compaction.takeSnapshot(done);
+    this.#compaction.snapshotter.take(done);
   }
 
   // ---------------------------------------------------------------------------- commands
@@ -926,7 +926,7 @@ export class RaftNode {
       store: config.snapshots,
       writer: this.#writer,
       cache: this.#cache,
-      compaction: this.#compaction,
+      snapshotter: this.#compaction.snapshotter,
       memberships: this.#memberships,
       commands: this.#commands,
       reads: this.#reads,

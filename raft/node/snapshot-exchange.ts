@@ -20,8 +20,8 @@ import {
   type SnapshotTransfer,
   SnapshotTransfers,
   type SnapshotTransfersOptions,
+  type Snapshotter,
 } from '../snapshot/index.js';
-import type { Compaction } from './compaction.js';
 import type { MembershipChanges } from './membership-changes.js';
 import type { PendingCommands } from './pending-commands.js';
 import type { Reads } from './reads.js';
@@ -34,7 +34,7 @@ export interface SnapshotExchangeOptions
     > {
   readonly options: Pick<RaftOptions, 'snapshotsKept'>;
   readonly store: SnapshotStore;
-  readonly compaction: Pick<Compaction, 'status' | 'takeSnapshot'>;
+  readonly snapshotter: Pick<Snapshotter, 'status' | 'take'>;
   readonly memberships: Pick<MembershipChanges, 'onInstalled'>;
   readonly commands: Pick<PendingCommands, 'dropAll'>;
   readonly reads: Pick<Reads, 'onInstalling'>;
@@ -127,13 +127,13 @@ export class SnapshotExchange {
    * it, if the state here is.
    */
   sendBeyond(peer: ReplicaId, heldIndex: LogIndex): void {
-    const { machine, store, compaction, clock } = this.#options;
+    const { machine, store, snapshotter, clock } = this.#options;
     if (this.isInstalling || machine.appliedIndex < heldIndex) return;
     if ((store.newest?.manifest.index ?? 0) >= heldIndex) return this.send([peer]);
     const nowMs = clock.monotonicMs();
-    if (compaction.status.isTaking || nowMs - this.#takenForHeldAtMs < takenForHeldMs) return;
+    if (snapshotter.status.isTaking || nowMs - this.#takenForHeldAtMs < takenForHeldMs) return;
     this.#takenForHeldAtMs = nowMs;
-    compaction.takeSnapshot(() => {});
+    snapshotter.take(() => {});
   }
 
   stopSending(): void {
@@ -145,9 +145,9 @@ export class SnapshotExchange {
    * it is to be sent again.
    */
   #replace(rotted: Snapshot | undefined): void {
-    const { store, compaction } = this.#options;
+    const { store, snapshotter } = this.#options;
     if (rotted !== undefined) store.disown(rotted);
-    compaction.takeSnapshot(() => {});
+    snapshotter.take(() => {});
   }
 
   // ---------------------------------------------------------------------------- a follower
@@ -161,7 +161,7 @@ export class SnapshotExchange {
    * A snapshot is only accepted from the leader of the present term: then all of it is committed.
    */
   #refusal(from: ReplicaId, manifest: SnapshotManifest, term: Term): string | undefined {
-    const { core, compaction, machine, isRunning } = this.#options;
+    const { core, snapshotter, machine, isRunning } = this.#options;
     if (!isRunning()) return 'this replica stops';
     if (core.leaderId !== from || core.term !== term) {
       return `it is term ${core.term} here, and the leader is ${core.leaderId ?? 'not known'}`;
@@ -170,7 +170,7 @@ export class SnapshotExchange {
     // these entries.
     if (!core.isHardStateDurable) return 'the term is not durable here yet';
     if (this.isInstalling) return 'another snapshot is being installed';
-    if (compaction.status.isTaking) return 'a snapshot is being taken there';
+    if (snapshotter.status.isTaking) return 'a snapshot is being taken there';
     if (manifest.index <= core.commitIndex && !isBeyondHeld(machine, manifest.index)) {
       return `everything up to ${core.commitIndex} is committed here`;
     }

@@ -87,12 +87,12 @@ class World {
   }
 
   maybeTakeSnapshot(): void {
-    this.#compaction.maybeTakeSnapshot();
+    this.#compaction.snapshotter.maybeTake();
   }
 
   /** Takes a snapshot of entry 100. Returns where the log begins afterwards. */
   compact(): number {
-    this.#compaction.takeSnapshot((error) => assert.equal(error, undefined));
+    this.#compaction.snapshotter.take((error) => assert.equal(error, undefined));
     return this.baseIndex;
   }
 }

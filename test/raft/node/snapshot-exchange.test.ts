@@ -49,9 +49,9 @@ class Story {
       core: this.core,
       options: { snapshotsKept: 2 },
       isRunning: () => this.isRunning,
-      compaction: {
+      snapshotter: {
         status: { isTaking: false },
-        takeSnapshot: () => assert.fail('A follower replaces no snapshot'),
+        take: () => assert.fail('A follower replaces no snapshot'),
       },
       store: {
         receivingDirectory: receiving.receivingDirectory.bind(receiving),
