@@ -21,7 +21,7 @@ import type { Block, BufferPool } from '../buffer-pool.js';
 import { type EntryKind, type LogIndex, LogTerms, type Term } from '../core/index.js';
 import { crc32 } from '../crc32.js';
 import type { Done, FileHandle } from '../effects/effects.js';
-import { type Entry, entryRowBytes } from '../entry.js';
+import { type Entry, type EntryRow, entryRowBytes } from '../entry.js';
 import { attempt, diskError, orClose, RaftError, rejoinAdvice } from '../errors.js';
 import { DroppedSegments } from './dropped-segments.js';
 import {
@@ -356,15 +356,7 @@ export class Journal {
     const segment = this.#segments.at(-1)!;
     let offset = this.#nextOffset + frameHeaderBytes + entries.length * entryRowBytes;
     for (const entry of entries) {
-      this.#put(segment, entry.index, {
-        segmentNumber: segment.segmentNumber,
-        offset,
-        byteLength: entry.payload.length,
-        checksum: entry.checksum,
-        kind: entry.kind,
-        term: entry.term,
-        stamp: entry.stamp,
-      });
+      this.#put(segment, entry, offset);
       offset += entry.payload.length;
     }
     this.#currentIndex?.add(this.#nextOffset, {
@@ -379,10 +371,12 @@ export class Journal {
     this.#endsInEmptyFrame = entries.length === 0;
   }
 
-  #put(segment: Segment, index: LogIndex, location: EntryLocation): void {
+  #put(segment: Segment, row: EntryRow, offset: number): void {
+    const { index, byteLength, checksum, kind, term, stamp } = row;
+    const { segmentNumber } = segment;
     assert(index <= this.lastIndex + 1, `The log has a gap before index ${index}`);
     if (index <= this.lastIndex) this.#table.truncateAfter(index - 1);
-    this.#table.push(location);
+    this.#table.push({ segmentNumber, offset, byteLength, checksum, kind, term, stamp });
     segment.indexMax = Math.max(segment.indexMax, index);
   }
 
@@ -681,15 +675,7 @@ export class Journal {
         continue;
       }
       checkFollows(row.index, this.lastIndex, found.frame.frameNumber);
-      this.#put(segment, row.index, {
-        segmentNumber: segment.segmentNumber,
-        offset,
-        byteLength: row.byteLength,
-        checksum: row.checksum,
-        kind: row.kind,
-        term: row.term,
-        stamp: row.stamp,
-      });
+      this.#put(segment, row, offset);
     }
     this.#endsInEmptyFrame = found.frame.entryCount === 0;
   }
