@@ -2,7 +2,13 @@
 // file only.
 
 export { EntryCache } from './entry-cache.js';
-export { frameAlignment, frameBytes, frameHeaderBytes, writeEntryRows } from './frame.js';
+export {
+  alignFrame,
+  frameAlignment,
+  frameBytes,
+  frameHeaderBytes,
+  writeEntryRows,
+} from './frame.js';
 export { inspectLog, type LogContents } from './inspect.js';
 export { Journal } from './journal.js';
 export { LogView } from './log-view.js';

@@ -23,7 +23,7 @@ import { crc32 } from 'node:zlib';
 import type { HardState } from '../core/index.js';
 import type { Done, FileHandle, Files } from '../effects/effects.js';
 import { readUint64, writeUint64 } from '../entry.js';
-import { orClose, RaftError, rejoinAdvice } from '../errors.js';
+import { diskError, orClose, RaftError, rejoinAdvice } from '../errors.js';
 import {
   checkIdentityBytes,
   identityBytesLength,
@@ -145,13 +145,9 @@ export class VoteFile {
       this.#file.write([slot], at * slotBytes, (error) => {
         if (error === undefined && at + 1 < slotCount) return writeSlot(at + 1);
         this.#isWriting = false;
-        if (error === undefined) {
-          this.#durableSequence = this.#sequence;
-          return done(undefined);
-        }
-        done(
-          new RaftError('DISK', `Cannot write the vote file: ${error.message}`, { cause: error }),
-        );
+        if (error !== undefined) return done(diskError('write the vote file', error));
+        this.#durableSequence = this.#sequence;
+        done(undefined);
       });
     };
     writeSlot(0);

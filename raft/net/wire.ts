@@ -32,7 +32,7 @@ import {
   readIdentityBytes,
   writeIdentityBytes,
 } from '../identity.js';
-import { frameAlignment, frameHeaderBytes, writeEntryRows } from '../log/index.js';
+import { alignFrame, frameHeaderBytes, writeEntryRows } from '../log/index.js';
 import { configurationOf, decodeMembership } from '../membership.js';
 import type { IncomingMessage } from '../transport.js';
 
@@ -343,7 +343,8 @@ export class PacketReader {
       }
       const bodyBytes = this.#header.readUInt32LE(132);
       if (bodyBytes > 0) {
-        this.#block ??= this.#pool.take(alignedByteLength(bodyBytes));
+        // Room for the header of a log frame before the body, and for its padding behind it.
+        this.#block ??= this.#pool.take(alignFrame(messageHeaderBytes + bodyBytes));
         const missing = bodyBytes - this.#bodyFilled;
         const end = Math.min(chunk.length, offset + missing);
         const target = messageHeaderBytes + this.#bodyFilled;
@@ -462,9 +463,4 @@ function readConfiguration(payload: Buffer, index: LogIndex): Configuration | st
     if (!(error instanceof RaftError)) throw error;
     return `an invalid membership: ${error.message}`;
   }
-}
-
-/** Room for the header of a log frame before the body, and for its padding behind it. */
-function alignedByteLength(bodyBytes: number): number {
-  return Math.ceil((messageHeaderBytes + bodyBytes) / frameAlignment) * frameAlignment;
 }

@@ -331,7 +331,7 @@ export class SnapshotStore {
         // The existing snapshot is damaged, and the received one replaces it. Its name is free at
         // once.
         this.#options.onWarning(wrong.message);
-        this.#all = this.#all.filter((one) => one !== known);
+        this.disown(known);
         this.#remove(known.path);
         this.adopt(receiving, manifest, sums, done);
       });

@@ -13,7 +13,7 @@ import type { Term } from '../../core/index.js';
 import { crc32 } from '../../crc32.js';
 import type { Clock, Connection, FileHandle, Files, Timers } from '../../effects/effects.js';
 import { attempt } from '../../errors.js';
-import type { Snapshot, SnapshotFile } from '../store.js';
+import { type Snapshot, type SnapshotFile, snapshotBytes } from '../manifest.js';
 import {
   type Chunk,
   chunkBytes,
@@ -67,8 +67,7 @@ export class SnapshotSender {
 
   constructor(options: SnapshotSenderOptions) {
     this.#options = options;
-    const { files } = options.snapshot.manifest;
-    this.totalBytes = files.reduce((sum, file) => sum + file.byteLength, 0);
+    this.totalBytes = snapshotBytes(options.snapshot.manifest);
     this.#silence = new PeerSilence(options.clock);
     this.#reader = new FrameReader(options.pool, (frame) => this.#onFrame(frame));
   }
