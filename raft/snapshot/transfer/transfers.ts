@@ -164,7 +164,7 @@ export class SnapshotTransfers {
   }
 
   #begin(sending: Sending, term: Term, connection: Connection): void {
-    const { store, files, pool, timers, clock, onUnfit, onEvent } = this.#options;
+    const { store, clock, onUnfit, onEvent } = this.#options;
     const snapshot = store.newest;
     if (snapshot === undefined) {
       connection.destroy();
@@ -174,13 +174,10 @@ export class SnapshotTransfers {
     sending.release = store.acquire(snapshot);
     const { index } = snapshot.manifest;
     sending.sender = new SnapshotSender({
+      ...this.#options,
       snapshot,
       term,
       connection,
-      files,
-      pool,
-      timers,
-      clock,
       onProgress: () => this.#tellProgress(),
       onRotted: () => onUnfit(snapshot),
       onEnded: (problem) => {
@@ -227,16 +224,10 @@ export class SnapshotTransfers {
   /** `from` has opened the connection to send a snapshot on. */
   receive(from: ReplicaId, connection: Connection): void {
     if (this.#isStopped) return connection.destroy();
-    const { identity, store, files, pool, timers, clock, install, onHeard } = this.#options;
+    const { onHeard } = this.#options;
     const receiver = new SnapshotReceiver({
-      identity,
+      ...this.#options,
       connection,
-      store,
-      files,
-      pool,
-      timers,
-      clock,
-      install,
       refusal: (manifest, term) => this.#refusal(receiving, manifest, term),
       onHeard: () => onHeard(from),
       onProgress: () => this.#tellProgress(),
