@@ -22,9 +22,4 @@ export * from './index.js';
 export { inspectVoteAndLog } from './inspection.js';
 export { segmentPath } from './log/index.js';
 export { PacedSender, SharedPace, uncheckedSlice } from './node/index.js';
-export {
-  checkStateJoinsLog,
-  membershipAtStart,
-  verifySnapshot,
-  verifySnapshotSync,
-} from './snapshot/index.js';
+export { checkStateJoinsLog, membershipAtStart, verifySnapshot } from './snapshot/index.js';

@@ -69,10 +69,6 @@ export class LogIndexTable {
     };
   }
 
-  byteLengthAt(index: LogIndex): number {
-    return this.#byteLengths[this.#position(index)]!;
-  }
-
   kindAt(index: LogIndex): EntryKind {
     return kinds[this.#kinds[this.#position(index)]!]!;
   }

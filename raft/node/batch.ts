@@ -9,7 +9,6 @@
 
 import assert from 'node:assert/strict';
 import type { Block, BufferPool } from '../buffer-pool.js';
-import type { EntryKind, LogIndex, Term } from '../core/index.js';
 import { crc32 } from '../crc32.js';
 import { type Entry, entryRowBytes, writeEntryRow } from '../entry.js';
 import { frameAlignment, frameHeaderBytes } from '../log/index.js';
@@ -53,10 +52,10 @@ export class Batch {
   }
 
   /** Closes the batch. The caller owns the block from now on. */
-  seal(
-    kind: EntryKind,
-    head: { readonly index: LogIndex; readonly term: Term; readonly stamp: number },
-  ): { readonly entry: Entry; readonly block: Block } {
+  seal(head: Pick<Entry, 'index' | 'term' | 'stamp'>): {
+    readonly entry: Entry;
+    readonly block: Block;
+  } {
     const needed = this.#end + frameAlignment;
     let block = this.#block;
     if (needed < block.buffer.length * wastefulShare) {
@@ -68,7 +67,7 @@ export class Batch {
     const entry: Entry = {
       index: head.index,
       term: head.term,
-      kind,
+      kind: 'command',
       stamp: head.stamp,
       byteLength: payload.length,
       payload,

@@ -149,7 +149,7 @@ export class Proposals {
       this.#proposed.push(entry);
       return;
     }
-    const { entry, block } = batch.seal('command', head);
+    const { entry, block } = batch.seal(head);
     cache.push(entry, block);
     block.release();
     this.#proposed.push(entry);
