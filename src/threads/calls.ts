@@ -78,7 +78,7 @@ export class Calls implements Receiver {
 
   #send(message: Message): void {
     const bytes = serialize(message);
-    if (this.channel.trySend(stream, kinds.last, bytes, 0, bytes.length)) return;
+    if (this.channel.trySend(stream, kinds.last, bytes)) return;
     this.channel.send(stream, kinds.part, bytes);
     this.channel.send(stream, kinds.last);
   }

@@ -82,15 +82,15 @@ export class Channel implements RecordReader {
   }
 
   /** Copies the bytes into one record. False when that is not possible now. */
-  trySend(stream: number, kind: number, bytes: Buffer, start: number, end: number): boolean {
-    if (this.#first !== undefined || end - start > this.#output.payloadMax) return false;
+  trySend(stream: number, kind: number, bytes: Buffer): boolean {
+    if (this.#first !== undefined || bytes.length > this.#output.payloadMax) return false;
     this.#flushLater();
-    return this.#output.write(stream, kind, bytes, start, end);
+    return this.#output.write(stream, kind, bytes, 0, bytes.length);
   }
 
   /** Long bytes arrive as several records. They must not change until `sent`, a later call. */
   send(stream: number, kind: number, bytes: Buffer = noBytes, sent?: () => void): void {
-    if (sent === undefined && this.trySend(stream, kind, bytes, 0, bytes.length)) return;
+    if (sent === undefined && this.trySend(stream, kind, bytes)) return;
     const queued: Queued = { stream, kind, bytes, sent, start: 0, next: undefined };
     if (this.#last === undefined) this.#first = queued;
     else this.#last.next = queued;
