@@ -1,7 +1,8 @@
 // The global variables of Lua code.
 
 import { CallError } from './errors.js';
-import { baseFunctions, checkIterated, iterators } from './libraries/base.js';
+import { checkTable } from './libraries/arguments.js';
+import { baseFunctions, iterators } from './libraries/base.js';
 import { bitLibrary } from './libraries/bits.js';
 import { coroutineLibrary } from './libraries/coroutines.js';
 import { jsonLibrary } from './libraries/json.js';
@@ -28,8 +29,8 @@ export function makeGlobals(additions: Readonly<Record<string, Value>>): LuaTabl
   const values: Readonly<Record<string, Value>> = {
     _G: globals,
     _VERSION: 'Lua 5.1',
-    pairs: new Native((_, args) => [next, checkIterated(args), undefined]),
-    ipairs: new Native((_, args) => [nextIndex, checkIterated(args), 0]),
+    pairs: new Native((_, args) => [next, checkTable(args, 1), undefined]),
+    ipairs: new Native((_, args) => [nextIndex, checkTable(args, 1), 0]),
     bit: bitLibrary,
     cjson: jsonLibrary,
     cmsgpack: messagePackLibrary,

@@ -17,7 +17,6 @@ import {
   checkText,
   optional,
   optionalText,
-  wrongType,
 } from './arguments.js';
 import { checkResultCount } from './strings.js';
 
@@ -229,9 +228,3 @@ export const baseFunctions: Readonly<Record<string, NativeBody>> = {
 
 /** `pairs` and `ipairs` give out these. */
 export const iterators: Readonly<Record<'next' | 'nextIndex', NativeBody>> = { next, nextIndex };
-
-export function checkIterated(args: Arguments): LuaTable {
-  const [table] = args;
-  if (table instanceof LuaTable) return table;
-  throw wrongType(args, 1, 'table');
-}

@@ -1,8 +1,7 @@
 // https://bitop.luajit.org/api.html
 
 import type { NativeBody } from '../machine.js';
-import { toNumber } from '../operations.js';
-import { type Arguments, wrongType } from './arguments.js';
+import { type Arguments, checkNumber } from './arguments.js';
 import { makeLibrary } from './library.js';
 
 const doubles = new Float64Array(1);
@@ -11,8 +10,7 @@ const halves = new Uint32Array(doubles.buffer);
 const shifter = 2 ** 52 + 2 ** 51;
 
 function checkBits(args: Arguments, position: number): number {
-  const number = toNumber(args[position - 1]);
-  if (number === undefined) throw wrongType(args, position, 'number');
+  const number = checkNumber(args, position);
   // Its bits differ between machines.
   if (Number.isNaN(number)) return 0;
   doubles[0] = number + shifter;
