@@ -43,7 +43,6 @@ export interface Token {
   readonly text: string;
   /** The value of a number. */
   readonly number: number;
-  readonly line: number;
   /** For an error message. */
   readonly start: number;
   readonly end: number;
@@ -157,7 +156,7 @@ export class Lexer {
   }
 
   #token(type: string, start: number, text = '', number = 0): Token {
-    return { type, text, number, line: this.#line, start, end: this.#at };
+    return { type, text, number, start, end: this.#at };
   }
 
   #skipBlanks(): void {

@@ -90,7 +90,6 @@ function exponentText(exponent: number): string {
 export function exactNumberText(value: number): string {
   if (Number.isSafeInteger(value)) return String(value);
   if (Number.isInteger(value) && Math.abs(value) < 2 ** 63) return String(BigInt(value));
-  if (Number.isNaN(value)) return '-nan';
   if (!Number.isFinite(value)) return infiniteText(value);
   const sign = value < 0 ? '-' : '';
   const { digits, exponent } = shortestDigits(Math.abs(value));

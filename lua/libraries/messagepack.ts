@@ -20,9 +20,9 @@ const unpackedDepthMax = 500;
 const scratch = new DataView(new ArrayBuffer(9));
 
 /** A first byte and a number behind it. */
-function withNumber(type: number, size: 0 | 1 | 2 | 4, number: number): string {
+function withNumber(type: number, size: 1 | 2 | 4, number: number): string {
   const digits = number.toString(16).padStart(2 * size, '0');
-  return String.fromCharCode(type) + (size === 0 ? '' : fromHex(digits.slice(-2 * size)));
+  return String.fromCharCode(type) + fromHex(digits.slice(-2 * size));
 }
 
 function fromHex(digits: string): string {
@@ -66,7 +66,7 @@ function packNumber(value: number): string {
 
 function packText(text: string): string {
   const { length } = text;
-  if (length < 32) return withNumber(0xa0 | length, 0, 0) + text;
+  if (length < 32) return String.fromCharCode(0xa0 | length) + text;
   if (length < 0x100) return withNumber(0xd9, 1, length) + text;
   return (length < 0x10000 ? withNumber(0xda, 2, length) : withNumber(0xdb, 4, length)) + text;
 }
