@@ -1,4 +1,5 @@
 // The Bloom filter type. docs/bloom-filters.md is its manual.
+// https://redis.io/docs/latest/commands/?group=bf
 
 import { Buffer } from 'node:buffer';
 import { featureVersions } from '../../base/versions.js';
@@ -8,14 +9,16 @@ import { type Applied, type EffectWriter, withNotes } from '../shared/effects.js
 import { pieceBytes } from '../shared/rebuild.js';
 import { type BloomFilter, type BloomNote, bloomType } from './bloom-filter.js';
 import { headerIterator, loadCommands, writeHeader } from './chunks.js';
-import { bloomCommands } from './commands/index.js';
+import { addingCommands } from './commands/adding.js';
+import { dumpingCommands } from './commands/dumping.js';
+import { readingCommands } from './commands/reading.js';
 import { dumpFilter, exportFilters, loadFilter } from './rdb.js';
 import { itemCountOf } from './shape.js';
 
 export const bloomDefinition: CollectionDefinition<BloomFilter> = {
   type: bloomType,
   module: { name: 'bf', version: 80_600, applyVersion: featureVersions.bloomFilters },
-  commands: bloomCommands,
+  commands: [...addingCommands, ...readingCommands, ...dumpingCommands],
   applyVersionOf: () => featureVersions.bloomFilters,
   rdbTypes: [],
   load: loadFilter,

@@ -1,4 +1,4 @@
-// The hash type.
+// The hash type. https://redis.io/docs/latest/commands/?group=hash
 
 import { Buffer } from 'node:buffer';
 import { featureVersions } from '../../base/versions.js';
@@ -6,7 +6,10 @@ import type { CollectionDefinition } from '../definition.js';
 import { unorderedParts } from '../shared/compared-parts.js';
 import { Digest, sha1 } from '../shared/digest.js';
 import { pagesOf, type Rebuild, rebuildByAdding } from '../shared/rebuild.js';
-import { hashCommands } from './commands/index.js';
+import { hashExpiryCommands } from './commands/expiry.js';
+import { hashFieldCommands } from './commands/fields.js';
+import { hashVariantCommands } from './commands/variants.js';
+import { hashWalkCommands } from './commands/walks.js';
 import { hashEffectRules, replicateHash } from './effects.js';
 import { exportHashes } from './export.js';
 import { type Hash, hashType } from './hash.js';
@@ -17,7 +20,12 @@ const fieldExpiryHash = sha1(Buffer.from('!!hexpire!!'));
 export const hashDefinition: CollectionDefinition<Hash> = {
   type: hashType,
   module: undefined,
-  commands: hashCommands,
+  commands: [
+    ...hashFieldCommands,
+    ...hashWalkCommands,
+    ...hashExpiryCommands,
+    ...hashVariantCommands,
+  ],
   applyVersionOf: () => featureVersions.collections,
   rdbTypes: hashRdbTypes,
   load: loadHash,

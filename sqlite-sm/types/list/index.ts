@@ -1,18 +1,19 @@
-// The list type.
+// The list type. https://redis.io/docs/latest/commands/?group=list
 
 import { featureVersions } from '../../base/versions.js';
 import type { CollectionDefinition } from '../definition.js';
 import { dumpedParts } from '../shared/compared-parts.js';
 import { popMany, restore, rewrite, withoutBlocking } from '../shared/effects.js';
 import { rebuildByAdding } from '../shared/rebuild.js';
-import { listCommands } from './commands/index.js';
+import { blockingListCommands } from './commands/blocking.js';
+import { listElementCommands } from './commands/elements.js';
 import { type List, listType } from './list.js';
 import { dumpList, exportLists, listRdbTypes, loadList } from './rdb.js';
 
 export const listDefinition: CollectionDefinition<List> = {
   type: listType,
   module: undefined,
-  commands: listCommands,
+  commands: [...listElementCommands, ...blockingListCommands],
   applyVersionOf: () => featureVersions.collections,
   rdbTypes: listRdbTypes,
   load: loadList,

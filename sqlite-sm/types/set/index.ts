@@ -1,18 +1,19 @@
-// The set type.
+// The set type. https://redis.io/docs/latest/commands/?group=set
 
 import { featureVersions } from '../../base/versions.js';
 import type { CollectionDefinition } from '../definition.js';
 import { unorderedParts } from '../shared/compared-parts.js';
 import { elementsOf, restore, rewrite } from '../shared/effects.js';
 import { rebuildByAdding } from '../shared/rebuild.js';
-import { setCommands } from './commands/index.js';
+import { setCombinations } from './commands/combinations.js';
+import { setMemberCommands } from './commands/members.js';
 import { dumpSet, exportSets, loadSet, setRdbTypes } from './rdb.js';
 import { type PlainSet, setType } from './set.js';
 
 export const setDefinition: CollectionDefinition<PlainSet> = {
   type: setType,
   module: undefined,
-  commands: setCommands,
+  commands: [...setMemberCommands, ...setCombinations],
   applyVersionOf: () => featureVersions.collections,
   rdbTypes: setRdbTypes,
   load: loadSet,

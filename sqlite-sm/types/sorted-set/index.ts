@@ -1,3 +1,7 @@
+// The sorted set type, which also stores points on Earth.
+// https://redis.io/docs/latest/commands/?group=sorted-set
+// https://redis.io/docs/latest/commands/?group=geo
+
 import { doubleText } from '../../../resp/internal.js';
 import { featureVersions } from '../../base/versions.js';
 import type { CollectionDefinition } from '../definition.js';
@@ -5,8 +9,14 @@ import { dumpedParts } from '../shared/compared-parts.js';
 import { Digest } from '../shared/digest.js';
 import { restore } from '../shared/effects.js';
 import { rebuildByAdding } from '../shared/rebuild.js';
-import { geoCommands } from './commands/geo/index.js';
-import { sortedSetCommands } from './commands/index.js';
+import { sortedSetChanges } from './commands/changes.js';
+import { sortedSetCombinations } from './commands/combinations.js';
+import { geoPoints } from './commands/geo/points.js';
+import { geoSearches } from './commands/geo/searches.js';
+import { sortedSetPops } from './commands/pops.js';
+import { sortedSetRanges } from './commands/ranges.js';
+import { sortedSetReads } from './commands/reads.js';
+import { sortedSetWalks } from './commands/walks.js';
 import { sortedSetEffectRules } from './effects.js';
 import { dumpSortedSet, exportSortedSets, loadSortedSet, sortedSetRdbTypes } from './rdb.js';
 import { type SortedSet, sortedSetType } from './sorted-set.js';
@@ -14,7 +24,16 @@ import { type SortedSet, sortedSetType } from './sorted-set.js';
 export const sortedSetDefinition: CollectionDefinition<SortedSet> = {
   type: sortedSetType,
   module: undefined,
-  commands: [...sortedSetCommands, ...geoCommands],
+  commands: [
+    ...sortedSetChanges,
+    ...sortedSetReads,
+    ...sortedSetRanges,
+    ...sortedSetPops,
+    ...sortedSetCombinations,
+    ...sortedSetWalks,
+    ...geoPoints,
+    ...geoSearches,
+  ],
   applyVersionOf: () => featureVersions.collections,
   rdbTypes: sortedSetRdbTypes,
   load: loadSortedSet,

@@ -1,10 +1,18 @@
-// The stream type.
+// The stream type. https://redis.io/docs/latest/commands/?group=stream
 
 import type { Buffer } from 'node:buffer';
 import { featureVersions } from '../../base/versions.js';
 import type { CollectionDefinition } from '../definition.js';
 import { coldEntries } from './commands/cold-entries.js';
-import { streamCommands } from './commands/index.js';
+import { deletingCommands } from './commands/deleting.js';
+import { entryCommands } from './commands/entries.js';
+import { groupReadingCommands } from './commands/group-reading.js';
+import { groupCommands } from './commands/groups.js';
+import { idempotenceCommands } from './commands/idempotence.js';
+import { infoCommands } from './commands/info.js';
+import { pendingCommands } from './commands/pending.js';
+import { readingCommands } from './commands/reading.js';
+import { releasingCommands } from './commands/releasing.js';
 import { replicateStream, streamEffectRules } from './effects.js';
 import { unpackTexts } from './netstrings.js';
 import { streamParts } from './rdb/compared-parts.js';
@@ -18,7 +26,17 @@ import { formatId } from './stream-ids.js';
 export const streamDefinition: CollectionDefinition<Stream> = {
   type: streamType,
   module: undefined,
-  commands: streamCommands,
+  commands: [
+    ...entryCommands,
+    ...readingCommands,
+    ...groupCommands,
+    ...groupReadingCommands,
+    ...pendingCommands,
+    ...infoCommands,
+    ...deletingCommands,
+    ...releasingCommands,
+    ...idempotenceCommands,
+  ],
   applyVersionOf: (elements) =>
     elements.some(isNewerElement) ? featureVersions.redis88Streams : featureVersions.streams,
   rdbTypes: streamRdbTypes,

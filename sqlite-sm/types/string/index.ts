@@ -1,4 +1,5 @@
 // The string type, which also stores bitmaps and HyperLogLogs. keyspace/strings.ts has its values.
+// https://redis.io/docs/latest/commands/?group=string
 
 import { Buffer } from 'node:buffer';
 import { stringType } from '../../base/type-codes.js';
@@ -7,14 +8,31 @@ import { valueTypes } from '../../rdb/value-types.js';
 import type { TypeDefinition } from '../definition.js';
 import { bitfieldCommands } from './commands/bitfields.js';
 import { bitmapCommands } from './commands/bitmaps.js';
+import { comparisonCommands } from './commands/comparisons.js';
+import { floatCommands } from './commands/floats.js';
 import { hyperLogLogCommands } from './commands/hyperloglogs.js';
-import { stringCommands } from './commands/index.js';
+import { increxCommands } from './commands/increx.js';
+import { lcsCommands } from './commands/lcs.js';
+import { stringRangeCommands } from './commands/ranges.js';
+import { stringValueCommands } from './commands/values.js';
+import { stringVariantCommands } from './commands/variants.js';
 import { DamagedSketchError, isSketch, registerCount, Sketch } from './hyperloglog/sketch.js';
 
 export const stringDefinition: TypeDefinition<Buffer> = {
   type: { code: stringType, name: 'string' },
   module: undefined,
-  commands: [...stringCommands, ...bitmapCommands, ...bitfieldCommands, ...hyperLogLogCommands],
+  commands: [
+    ...stringValueCommands,
+    ...stringVariantCommands,
+    ...stringRangeCommands,
+    ...floatCommands,
+    ...lcsCommands,
+    ...comparisonCommands,
+    ...increxCommands,
+    ...bitmapCommands,
+    ...bitfieldCommands,
+    ...hyperLogLogCommands,
+  ],
   rdbTypes: [valueTypes.string],
   load: (reader) => reader.string(),
   dump(writer, value) {
