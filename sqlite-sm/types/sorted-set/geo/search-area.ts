@@ -4,7 +4,7 @@
 // of scores.
 
 import { arcsine, cosine, sine } from './angles.js';
-import { type Cell, cellAt, cellBits, edgesOf, type Point, stepMax } from './points.js';
+import { type Cell, cellAt, cellBits, type Edges, edgesOf, type Point, stepMax } from './points.js';
 import { boundingBoxOf, isInPolygon } from './polygon.js';
 
 const earthRadius = 6372797.560856;
@@ -87,19 +87,15 @@ export interface ScoreRange {
 
 /** East and north of the center, in the order of Redis, which results without one show. */
 const directions = [
-  ...([
-    [0, 0],
-    [0, 1],
-    [0, -1],
-    [1, 0],
-    [-1, 0],
-  ] as const),
-  ...([
-    [1, 1],
-    [-1, 1],
-    [1, -1],
-    [-1, -1],
-  ] as const),
+  [0, 0],
+  [0, 1],
+  [0, -1],
+  [1, 0],
+  [-1, 0],
+  [1, 1],
+  [-1, 1],
+  [1, -1],
+  [-1, -1],
 ] as const;
 
 export function scoreRanges({ center, extent }: SearchArea): readonly ScoreRange[] {
@@ -138,7 +134,7 @@ export function scoreRanges({ center, extent }: SearchArea): readonly ScoreRange
 }
 
 /** Covers the bounds with at most four by four cells. */
-function rangesOfBounds({ west, east, south, north }: Bounds): ScoreRange[] {
+function rangesOfBounds({ west, east, south, north }: Edges): ScoreRange[] {
   for (let step = stepMax; ; step--) {
     const first = cellAt({ longitude: west, latitude: south }, step);
     const last = cellAt({ longitude: east, latitude: north }, step);
@@ -166,15 +162,8 @@ function stepFor(radius: number, latitude: number): number {
   return Math.max(1, Math.min(stepMax, step));
 }
 
-interface Bounds {
-  readonly west: number;
-  readonly east: number;
-  readonly south: number;
-  readonly north: number;
-}
-
 /** `width` and `height` from the center to the edges. */
-function boundsOf({ longitude, latitude }: Point, width: number, height: number): Bounds {
+function boundsOf({ longitude, latitude }: Point, width: number, height: number): Edges {
   const up = height / earthRadius / radian;
   // The edge that is nearer to the equator in the north, and to the pole in the south.
   const edge = latitude < 0 ? latitude - up : latitude + up;
@@ -187,7 +176,7 @@ function boundsOf({ longitude, latitude }: Point, width: number, height: number)
   };
 }
 
-function isCovered(cell: Cell, bounds: Bounds): boolean {
+function isCovered(cell: Cell, bounds: Edges): boolean {
   return (
     edgesOf(neighbour(cell, 0, 1)).north >= bounds.north &&
     edgesOf(neighbour(cell, 0, -1)).south <= bounds.south &&
