@@ -15,7 +15,7 @@ import { eventsOfEach } from '../../../keyspace/command-api/event-rules.js';
 import { commandRows } from '../../../keyspace/command-api/rows.js';
 import { type DataCommand, firstKey } from '../../../keyspace/command-api/table.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
-import { type ScoredMember, type SortedSet, sortedSetType } from '../sorted-set.js';
+import { type ScoredMember, sortedSetType } from '../sorted-set.js';
 import { parseMemberRange, parseRankRange, parseScoreRange, type Range } from './bounds.js';
 
 const notCompatible = (options: string): ErrorReply =>
@@ -143,18 +143,19 @@ function removeRange(parse: (from: Buffer, to: Buffer) => Range | ErrorReply): D
     if (typeof range !== 'function') return range;
     const set = keyspace.edit(key, sortedSetType);
     if (set === null) return errors.wrongType;
-    const count = removeRanks(set, range);
+    const { first, end } = range(set);
+    if (first < end) set.removeRanks(first, end);
     keyspace.save(set);
-    return count;
+    return Math.max(0, end - first);
   };
 }
 
-function removeRanks(set: SortedSet, range: Range): number {
-  const { first, end } = range(set);
-  if (first >= end) return 0;
-  set.removeRanks(first, end);
-  return end - first;
-}
+const removeRangeFacts = {
+  arity: 4,
+  flags: ['write'],
+  keySpecs: [firstKey('RW', 'delete')],
+  complexity: 'O(log N + M) for N members in the sorted set, M deleted',
+} as const;
 
 export const sortedSetChanges = commandRows({ group: 'sorted-set', applyVersion: 2 }, [
   {
@@ -205,42 +206,28 @@ export const sortedSetChanges = commandRows({ group: 'sorted-set', applyVersion:
     complexity: 'O(M log N) for M members, N in the sorted set',
     run: zrem,
   },
-  ...(
-    [
-      [
-        'zremrangebyrank',
-        '2.0.0',
-        'a range of ranks',
-        parseRankRange,
-        [arg.integer('start'), arg.integer('stop')],
-      ],
-      [
-        'zremrangebyscore',
-        '1.2.0',
-        'a range of scores',
-        parseScoreRange,
-        [arg.double('min'), arg.double('max')],
-      ],
-      [
-        'zremrangebylex',
-        '2.8.9',
-        'an alphabetical range',
-        parseMemberRange,
-        [arg.string('min'), arg.string('max')],
-      ],
-    ] as const
-  ).map(
-    ([name, since, range, parse, bounds]) =>
-      ({
-        name,
-        arity: 4,
-        arguments: [arg.key(), ...bounds],
-        flags: ['write'],
-        keySpecs: [firstKey('RW', 'delete')],
-        since,
-        summary: `Delete the members in ${range}.`,
-        complexity: 'O(log N + M) for N members in the sorted set, M deleted',
-        run: removeRange(parse),
-      }) as const,
-  ),
+  {
+    ...removeRangeFacts,
+    name: 'zremrangebyrank',
+    arguments: [arg.key(), arg.integer('start'), arg.integer('stop')],
+    since: '2.0.0',
+    summary: 'Delete the members in a range of ranks.',
+    run: removeRange(parseRankRange),
+  },
+  {
+    ...removeRangeFacts,
+    name: 'zremrangebyscore',
+    arguments: [arg.key(), arg.double('min'), arg.double('max')],
+    since: '1.2.0',
+    summary: 'Delete the members in a range of scores.',
+    run: removeRange(parseScoreRange),
+  },
+  {
+    ...removeRangeFacts,
+    name: 'zremrangebylex',
+    arguments: [arg.key(), arg.string('min'), arg.string('max')],
+    since: '2.8.9',
+    summary: 'Delete the members in an alphabetical range.',
+    run: removeRange(parseMemberRange),
+  },
 ]);
