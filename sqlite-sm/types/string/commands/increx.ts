@@ -25,7 +25,7 @@ import { firstKey } from '../../../keyspace/command-api/table.js';
 import { expiryColumn, typeColumn } from '../../../keyspace/key-head.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
 import { textFlag } from '../../../memory/entries.js';
-import { expiryUnits, isError, parseExpiry } from './values.js';
+import { expiryUnits, parseExpiry } from './values.js';
 
 const infiniteIncrement = errorReply('ERR BYFLOAT increment cannot be Infinity');
 const infiniteValue = errorReply('ERR value cannot be Infinity');
@@ -132,7 +132,7 @@ function increx(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const unit = expiryUnits.find((each) => each in options);
   if (options.enx && unit === undefined) return enxAlone;
   const expiresMs = unit && parseExpiry({ unit, amount: options[unit]! }, keyspace.nowMs, 'increx');
-  if (expiresMs !== undefined && isError(expiresMs)) return expiresMs;
+  if (typeof expiresMs === 'object') return expiresMs;
 
   const name = args[1]!;
   const head = keyspace.findHead(name);

@@ -142,7 +142,7 @@ function setWithOptions(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   let expiresMs: Expiry = null;
   if (options.expiry !== undefined) {
     const parsed = parseExpiry(options.expiry, keyspace.nowMs, 'set');
-    if (isError(parsed)) return parsed;
+    if (typeof parsed === 'object') return parsed;
     expiresMs = parsed;
   }
 
@@ -279,10 +279,6 @@ export function isAlwaysExpiry(amount: Buffer): boolean {
 }
 
 const digitZero = 0x30;
-
-export function isError(value: Integer | ErrorReply): value is ErrorReply {
-  return typeof value === 'object';
-}
 
 function incr(keyspace: Keyspace, args: readonly Buffer[], isFinal = false): Reply {
   return increase(keyspace, args[1] as Buffer, 1, isFinal);

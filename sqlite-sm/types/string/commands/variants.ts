@@ -22,7 +22,6 @@ import {
   expiryUnits,
   type GivenExpiry,
   isAlwaysExpiry,
-  isError,
   meetsCondition,
   parseExpiry,
   parseSetOptions,
@@ -54,7 +53,7 @@ function getex(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (row[typeColumn] !== stringType) return errors.wrongType;
   if (options.expiry !== undefined) {
     const expiresMs = parseExpiry(options.expiry, keyspace.nowMs, 'getex');
-    if (isError(expiresMs)) return expiresMs;
+    if (typeof expiresMs === 'object') return expiresMs;
     if (expiresMs <= keyspace.nowMs) keyspace.remove(row);
     else keyspace.setExpiry(row, expiresMs);
   } else if (options.isPersist) {
@@ -126,7 +125,7 @@ function msetex(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const options = parseSetOptions(args, end);
   if (options === undefined || options.get || options.operand !== undefined) return errors.syntax;
   const expiresMs = options.expiry ? parseExpiry(options.expiry, keyspace.nowMs, 'msetex') : null;
-  if (expiresMs !== null && isError(expiresMs)) return expiresMs;
+  if (expiresMs !== null && typeof expiresMs === 'object') return expiresMs;
   for (let i = 2; i < end && options.condition !== undefined; i += 2) {
     if (!meetsCondition(keyspace, keyspace.findHead(args[i]!), options)) return 0;
   }
@@ -160,7 +159,7 @@ function setWithExpiry(
 ): Reply {
   const [, name, amount, value] = args as [Buffer, Buffer, Buffer, Buffer];
   const expiresMs = parseExpiry({ unit, amount }, keyspace.nowMs, commandName);
-  if (isError(expiresMs)) return expiresMs;
+  if (typeof expiresMs === 'object') return expiresMs;
   const head = keyspace.findHead(name);
   if (head === undefined) keyspace.strings.insert(name, value, expiresMs);
   else keyspace.strings.replace(head, value, expiresMs);
