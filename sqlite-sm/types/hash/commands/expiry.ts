@@ -127,41 +127,23 @@ export function expireAt(hash: Hash, field: Buffer, expiresMs: number, nowMs: nu
   return expiresMs > nowMs;
 }
 
-function httl(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  return showExpiries(keyspace, args, (expiresMs) => toSeconds(expiresMs - keyspace.nowMs));
-}
-
-function hpttl(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  return showExpiries(keyspace, args, (expiresMs) => expiresMs - keyspace.nowMs);
-}
-
-function hexpiretime(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  return showExpiries(keyspace, args, toSeconds);
-}
-
-function hpexpiretime(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  return showExpiries(keyspace, args, (expiresMs) => expiresMs);
-}
-
 /** Redis rounds up here, where TTL rounds to the nearest second. */
 function toSeconds(milliseconds: number): number {
   return Math.ceil(milliseconds / 1000);
 }
 
-function showExpiries(
-  keyspace: Keyspace,
-  args: readonly Buffer[],
-  shownOf: (expiresMs: number) => number,
-): Reply {
-  const hash = keyspace.read(args[1] as Buffer, hashType);
-  if (hash === null) return errors.wrongType;
-  const fields = parseFields(args, 2);
-  if ('kind' in fields) return fields;
-  return fields.map((field) => {
-    const expiresMs = hash?.expiryOf(field);
-    if (expiresMs === undefined) return noField;
-    return expiresMs === null ? noExpiry : shownOf(expiresMs);
-  });
+function showExpiries(shownOf: (expiresMs: number, nowMs: number) => number): DataCommand['run'] {
+  return (keyspace, args) => {
+    const hash = keyspace.read(args[1] as Buffer, hashType);
+    if (hash === null) return errors.wrongType;
+    const fields = parseFields(args, 2);
+    if ('kind' in fields) return fields;
+    return fields.map((field) => {
+      const expiresMs = hash?.expiryOf(field);
+      if (expiresMs === undefined) return noField;
+      return expiresMs === null ? noExpiry : shownOf(expiresMs, keyspace.nowMs);
+    });
+  };
 }
 
 function hpersist(keyspace: Keyspace, args: readonly Buffer[]): Reply {
@@ -239,7 +221,7 @@ export const hashExpiryCommands = commandRows(facts, [
     ...getterFacts,
     name: 'hexpiretime',
     summary: 'Return the Unix times in seconds at which fields of a hash expire.',
-    run: hexpiretime,
+    run: showExpiries(toSeconds),
   },
   {
     name: 'hpersist',
@@ -268,18 +250,18 @@ export const hashExpiryCommands = commandRows(facts, [
     ...getterFacts,
     name: 'hpexpiretime',
     summary: 'Return the Unix times in milliseconds at which fields of a hash expire.',
-    run: hpexpiretime,
+    run: showExpiries((expiresMs) => expiresMs),
   },
   {
     ...getterFacts,
     name: 'hpttl',
     summary: 'Return the milliseconds until fields of a hash expire.',
-    run: hpttl,
+    run: showExpiries((expiresMs, nowMs) => expiresMs - nowMs),
   },
   {
     ...getterFacts,
     name: 'httl',
     summary: 'Return the seconds until fields of a hash expire.',
-    run: httl,
+    run: showExpiries((expiresMs, nowMs) => toSeconds(expiresMs - nowMs)),
   },
 ]);
