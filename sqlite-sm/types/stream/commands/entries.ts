@@ -101,24 +101,10 @@ function xlen(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   return stream === null ? errors.wrongType : (stream?.length ?? 0);
 }
 
-function xrange(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  return readRange(keyspace, args, args[2] as Buffer, args[3] as Buffer, false);
-}
-
-function xrevrange(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  return readRange(keyspace, args, args[3] as Buffer, args[2] as Buffer, true);
-}
-
-function readRange(
-  keyspace: Keyspace,
-  args: readonly Buffer[],
-  startText: Buffer,
-  endText: Buffer,
-  isBackwards: boolean,
-): Reply {
-  const start = parseStart(startText);
+function readRange(keyspace: Keyspace, args: readonly Buffer[], isBackwards: boolean): Reply {
+  const start = parseStart(args[isBackwards ? 3 : 2] as Buffer);
   if (typeof start !== 'string') return start;
-  const end = parseEnd(endText);
+  const end = parseEnd(args[isBackwards ? 2 : 3] as Buffer);
   if (typeof end !== 'string') return end;
   let limit: Integer = Number.POSITIVE_INFINITY;
   for (let at = 4; at < args.length; at += 2) {
@@ -262,7 +248,7 @@ export const entryCommands = commandRows({ group: 'stream', applyVersion: 3, sin
     keySpecs: [firstKey('RO', 'access')],
     summary: 'Return the entries between two IDs.',
     complexity: 'O(log N + M) for N entries in the stream, M returned',
-    run: xrange,
+    run: (keyspace, args) => readRange(keyspace, args, false),
   },
   {
     name: 'xrevrange',
@@ -277,7 +263,7 @@ export const entryCommands = commandRows({ group: 'stream', applyVersion: 3, sin
     keySpecs: [firstKey('RO', 'access')],
     summary: 'Return the entries between two IDs, the newest first.',
     complexity: 'O(log N + M) for N entries in the stream, M returned',
-    run: xrevrange,
+    run: (keyspace, args) => readRange(keyspace, args, true),
   },
   {
     name: 'xsetid',
