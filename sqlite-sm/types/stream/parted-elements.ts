@@ -118,7 +118,7 @@ export class PartedElements {
       return names.filter((name) => this.#remove(Buffer.from(name, 'latin1')));
     }
     const deleted: string[] = [];
-    indexed.removeEntries(sorted, (name, number) => {
+    indexed.entries.removeNamed(sorted, (name, number) => {
       this.#data.remove(number);
       deleted.push(name);
     });

@@ -233,11 +233,6 @@ export class StreamElements extends IndexedElements {
     });
   }
 
-  /** Removes the entries with these ids, which are in their order: see `StreamPages`. */
-  removeEntries(ids: readonly StreamId[], onRemoved: (id: StreamId, number: number) => void): void {
-    this.entries.removeNamed(ids, onRemoved);
-  }
-
   /** Only for the other elements, not for entries. */
   override removeRanks(first: number, end: number, onRemoved: OnRemoved): void {
     const { length } = this.entries;

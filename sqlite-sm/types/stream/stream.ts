@@ -233,7 +233,7 @@ export class Stream implements Collection {
     limit = Number.POSITIVE_INFINITY,
     isBackwards = false,
   ): StreamEntry[] {
-    const first = this.#rankOf(from);
+    const first = this.countBefore(from);
     const end = to === undefined ? this.length : this.#rankBehind(to);
     this.data.owner.budget.visit(Math.max(0, Math.min(limit, end - first)));
     return isBackwards
@@ -306,8 +306,9 @@ export class Stream implements Collection {
     return deleted.length;
   }
 
+  /** Entries are the first part, so their ranks begin at 0. */
   countBefore(id: StreamId): number {
-    return this.#rankOf(id);
+    return this.#parts.rankOf(entriesPart, nameOf(id));
   }
 
   /** Removes the first `count` entries. */
@@ -317,11 +318,6 @@ export class Stream implements Collection {
     this.#parts.trim(count);
     notesOf(this.data.owner)?.push({ kind: 'trimmed', key: this.data.name });
     this.change({ length: this.length - count, firstNodeGaps });
-  }
-
-  /** Entries are the first part, so their ranks begin at 0. */
-  #rankOf(id: StreamId): number {
-    return this.#parts.rankOf(entriesPart, nameOf(id));
   }
 
   #rankBehind(id: StreamId): number {

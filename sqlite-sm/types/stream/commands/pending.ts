@@ -80,9 +80,9 @@ function xpending(keyspace: Keyspace, args: readonly Buffer[]): Reply {
 }
 
 function pendingSummary({ groups }: Stream, group: Group): Reply {
-  const all = groups.consumersOf(group);
-  const counts = all
-    .map(({ name, ...consumer }) => [name, groups.countPending({ name, ...consumer })] as const)
+  const counts = groups
+    .consumersOf(group)
+    .map((consumer) => [consumer.name, groups.countPending(consumer)] as const)
     .filter(([, count]) => count > 0);
   const sum = groups.countPendingOf(group);
   if (sum === 0) return [0, null, null, nullArrayReply];
