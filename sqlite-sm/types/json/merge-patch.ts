@@ -1,11 +1,11 @@
 // JSON Merge Patch (RFC 7396), as edits of a document.
 
 import type { Buffer } from 'node:buffer';
+import { mapKeyOf } from '../../base/map-key.js';
 import { jsonPrices } from '../../base/prices/types.js';
 import type { Edit } from './document.js';
 import type { JsonText } from './json-text.js';
 import * as c from './text/characters.js';
-import { keyOfName } from './text/member-names.js';
 import { Output } from './text/output.js';
 import { type Child, removalsOf } from './values.js';
 
@@ -54,14 +54,13 @@ export function merge(
 function finderOf(text: JsonText, object: number, count: number): (name: Buffer) => number {
   if (count <= searchedMax) return (name) => text.findMember(object, name);
   const positions = new Map<string, number>();
-  const keyOf = (name: Buffer): string => keyOfName(name, 0, name.length);
   text.walk(object, (from, start) => {
     text.budget.spend(jsonPrices.mergedMember);
     text.budget.copy(0);
-    positions.set(keyOf(text.slice(from, start)), from);
+    positions.set(mapKeyOf(text.slice(from, start)), from);
     return true;
   });
-  return (name) => positions.get(keyOf(name)) ?? -1;
+  return (name) => positions.get(mapKeyOf(name)) ?? -1;
 }
 
 /** As if it were merged into nothing. */

@@ -2,6 +2,7 @@
 
 import type { Buffer } from 'node:buffer';
 import { errors, type Reply } from '../../../../resp/internal.js';
+import { mapKeyOf } from '../../../base/map-key.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
 import { allKeys } from '../../../keyspace/command-api/table.js';
@@ -14,7 +15,6 @@ import { select } from '../path/select.js';
 import type { Path } from '../path/syntax.js';
 import * as c from '../text/characters.js';
 import { type Format, formatted } from '../text/formatting.js';
-import { keyOfName } from '../text/member-names.js';
 import { Output } from '../text/output.js';
 import { noPath, pathOf, patternsFor, readDocument, row } from './shared.js';
 
@@ -71,7 +71,7 @@ function writeByPaths(
   for (const [given, path] of paths) {
     const { size } = known;
     text.budget.visit(4);
-    if (known.add(keyOfName(given, 0, given.length)).size === size) continue;
+    if (known.add(mapKeyOf(given)).size === size) continue;
     output.addByte(size === 0 ? c.openBrace : c.comma);
     output.add(c.nameToken(given.toString()));
     if (!write(output, text, path, isLegacy)) throw noPath(path);

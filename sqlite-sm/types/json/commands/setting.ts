@@ -2,6 +2,7 @@
 
 import type { Buffer } from 'node:buffer';
 import { errors, okReply, type Reply, wrongArity } from '../../../../resp/internal.js';
+import { mapKeyOf } from '../../../base/map-key.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
 import { allKeys } from '../../../keyspace/command-api/table.js';
@@ -13,7 +14,6 @@ import { merge } from '../merge-patch.js';
 import { select } from '../path/select.js';
 import { isSingle, type Path } from '../path/syntax.js';
 import { noBytes } from '../text/characters.js';
-import { keyOfName } from '../text/member-names.js';
 import { type FloatFormat, floatFormats } from '../text/numbers.js';
 import { type JsonValue, parseJson } from '../text/parser.js';
 import { commaText, insertion, removalsOf } from '../values.js';
@@ -68,7 +68,7 @@ function mset(keyspace: Keyspace, args: readonly Buffer[]): Reply {
     const key = args[at]!;
     const path = pathOf(keyspace, args[at + 1], patterns);
     const value = parseJson(args[at + 2]!, keyspace.budget);
-    const id = keyOfName(key, 0, key.length);
+    const id = mapKeyOf(key);
     const document = documents.get(id) ?? editDocument(keyspace, key);
     keyspace.budget.copy(0, 8);
     documents.set(id, document);

@@ -72,14 +72,10 @@ export class MemberNames {
   }
 }
 
+/** The key of a name in a map. */
 function nameAt(output: Buffer, start: number): string {
   const end = endOfString(output, start);
-  return keyOfName(output, start, end);
-}
-
-/** For a map of names. */
-export function keyOfName(bytes: Buffer, start: number, end: number): string {
-  if (end - start <= mappedBytesMax) return bytes.toString('latin1', start, end);
+  if (end - start <= mappedBytesMax) return output.toString('latin1', start, end);
   // No short name has this first character.
-  return `\u0100${hash('sha256', bytes.subarray(start, end))}`;
+  return `\u0100${hash('sha256', output.subarray(start, end))}`;
 }
