@@ -73,7 +73,12 @@ export class SearchEngine {
     this.#cursors = new Cursors(options.timers, () => this.#updateSoon());
     this.#memory = new IndexMemory(host, this.#scheduler, () => this.#byteLength);
     this.#graphs = new ReplicaGraphs({ ...options, scheduler: this.#scheduler });
-    this.#sets = new SetGraphs(host, this.#graphs, this.#memory, () => this.#updateSoon());
+    this.#sets = new SetGraphs({
+      host,
+      graphs: this.#graphs,
+      memory: this.#memory,
+      onProgress: () => this.#updateSoon(),
+    });
     this.#indexes = new LocalIndexes(host, {
       ...options,
       // Expensive queries must not spend the budget that all views depend on.

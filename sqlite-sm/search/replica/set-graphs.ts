@@ -4,10 +4,7 @@ import type { Keyspace } from '../../keyspace/keyspace.js';
 import { IndexedVectors } from '../../types/vector-set/view.js';
 import type { Task } from '../base/scheduler.js';
 import type { SegmentFiles } from '../base/segment-files.js';
-import type { SearchHost } from '../documents/host.js';
-import type { ReplicaGraphs } from '../graph/replica-graphs.js';
-import type { IndexMemory } from '../indexing/index-memory.js';
-import { SetIndexer } from './set-indexer.js';
+import { SetIndexer, type SetIndexerOptions } from './set-indexer.js';
 
 /** What is added meanwhile is scanned. */
 const pauseMs = 10;
@@ -26,25 +23,13 @@ function idOf(collection: number): string {
 }
 
 export class SetGraphs {
-  readonly #host: SearchHost;
-  readonly #graphs: ReplicaGraphs;
-  readonly #memory: IndexMemory;
-  readonly #onProgress: () => void;
+  readonly #options: SetIndexerOptions;
   readonly #indexers = new Map<IndexedVectors, SetIndexer>();
   #isRunning = false;
   #isDue = false;
 
-  /** `onProgress`: `byteLength` may have changed. */
-  constructor(
-    host: SearchHost,
-    graphs: ReplicaGraphs,
-    memory: IndexMemory,
-    onProgress: () => void,
-  ) {
-    this.#host = host;
-    this.#graphs = graphs;
-    this.#memory = memory;
-    this.#onProgress = onProgress;
+  constructor(options: SetIndexerOptions) {
+    this.#options = options;
   }
 
   get byteLength(): number {
@@ -57,9 +42,9 @@ export class SetGraphs {
   follow(): void {
     this.#isDue = true;
     if (this.#isRunning) return;
-    const { all } = this.#host.keyspace.databases;
+    const { all } = this.#options.host.keyspace.databases;
     if (this.#indexers.size === 0 && all.every(({ large }) => large.watched.size === 0)) return;
-    const { scheduler, onFailure } = this.#graphs.options;
+    const { scheduler, onFailure } = this.#options.graphs.options;
     this.#isRunning = true;
     // After a failure it stays marked as running, so that the failure is not repeated.
     scheduler.startLater(
@@ -75,18 +60,18 @@ export class SetGraphs {
   }
 
   *#run(): Task {
-    const { scheduler } = this.#graphs.options;
-    while (this.#isDue && this.#host.isReadable) {
-      this.#isDue = this.#host.isMidTransaction || this.#host.isMemoryFull;
-      if (!this.#host.isMidTransaction) yield* this.#visitAll();
-      this.#onProgress();
-      yield scheduler.sleep(this.#host.isMemoryFull ? fullMemoryWaitMs : pauseMs);
+    const { host, graphs, onProgress } = this.#options;
+    while (this.#isDue && host.isReadable) {
+      this.#isDue = host.isMidTransaction || host.isMemoryFull;
+      if (!host.isMidTransaction) yield* this.#visitAll();
+      onProgress();
+      yield graphs.options.scheduler.sleep(host.isMemoryFull ? fullMemoryWaitMs : pauseMs);
     }
     this.#isRunning = false;
   }
 
   *#visitAll(): Task {
-    const { keyspace } = this.#host;
+    const { keyspace } = this.#options.host;
     const present = new Map<IndexedVectors, number>();
     for (const { large } of keyspace.databases.all) {
       for (const number of large.watched) {
@@ -100,21 +85,13 @@ export class SetGraphs {
       indexer.stop();
       this.#indexers.delete(rows);
     }
-    if (gone.length > 0) removeOtherFiles(keyspace, this.#graphs.options.files);
+    if (gone.length > 0) removeOtherFiles(keyspace, this.#options.graphs.options.files);
     let count = 0;
     for (const [rows, number] of present) {
       // It may have changed during a pause, and is then visited again.
       if (!rows.isWatched) continue;
       if (!this.#indexers.has(rows)) {
-        const indexer = new SetIndexer(
-          rows,
-          idOf(number),
-          this.#host,
-          this.#graphs,
-          this.#memory,
-          this.#onProgress,
-        );
-        this.#indexers.set(rows, indexer);
+        this.#indexers.set(rows, new SetIndexer(rows, idOf(number), this.#options));
       }
       this.#indexers.get(rows)!.wake();
       if (++count % setsPerYield === 0) yield;

@@ -36,16 +36,21 @@ interface Removal {
   next?: Removal & { readonly number: number };
 }
 
+export interface SetIndexerOptions {
+  readonly host: SearchHost;
+  readonly graphs: ReplicaGraphs;
+  readonly memory: IndexMemory;
+  /** `byteLength` may have changed. */
+  readonly onProgress: () => void;
+}
+
 class Stopped extends Error {}
 
 export class SetIndexer {
   readonly #rows: IndexedVectors;
   readonly #view: VectorSetView;
-  readonly #host: SearchHost;
-  readonly #graphs: ReplicaGraphs;
-  readonly #memory: IndexMemory;
+  readonly #options: SetIndexerOptions;
   readonly #slot: GraphSlot;
-  readonly #onProgress: () => void;
   /** So many elements are read between two yields. */
   readonly #step: number;
   /** The graph has the elements up to this number. */
@@ -58,22 +63,12 @@ export class SetIndexer {
   #isWorking = false;
   #isStopped = false;
 
-  constructor(
-    rows: IndexedVectors,
-    id: string,
-    host: SearchHost,
-    graphs: ReplicaGraphs,
-    memory: IndexMemory,
-    onProgress: () => void,
-  ) {
+  constructor(rows: IndexedVectors, id: string, options: SetIndexerOptions) {
     this.#rows = rows;
     this.#view = VectorSetView.of(rows);
-    this.#host = host;
-    this.#graphs = graphs;
-    this.#memory = memory;
-    this.#onProgress = onProgress;
+    this.#options = options;
     const { dimensions, m: linkCount, ef: buildWidth } = this.#view.shape;
-    this.#slot = new GraphSlot(graphs, `${id}-0`, {
+    this.#slot = new GraphSlot(options.graphs, `${id}-0`, {
       metric: 'COSINE',
       dimensions,
       linkCount,
@@ -91,7 +86,7 @@ export class SetIndexer {
   wake(): void {
     if (this.#isWorking || (this.#isLoaded && !this.#hasWork)) return;
     this.#isWorking = true;
-    const { scheduler, onFailure } = this.#graphs.options;
+    const { scheduler, onFailure } = this.#options.graphs.options;
     const guard = () => (this.#isStopped ? new Stopped() : undefined);
     scheduler.startLater(this.#work(), guard, (error) => {
       if (error !== undefined && !(error instanceof Stopped)) onFailure(error);
@@ -153,10 +148,10 @@ export class SetIndexer {
   get #hasWork(): boolean {
     // The last element takes the shape with it.
     if (!this.#rows.isWatched) return false;
+    const { host, memory } = this.#options;
     const { index } = this.#slot;
-    if (index === undefined)
-      return this.#slot.isWorth(this.#view.count) && !this.#host.isMemoryFull;
-    const mayGrow = this.#lastNumber < this.#rows.lastNumber && !this.#memory.isFull;
+    if (index === undefined) return this.#slot.isWorth(this.#view.count) && !host.isMemoryFull;
+    const mayGrow = this.#lastNumber < this.#rows.lastNumber && !memory.isFull;
     return mayGrow || this.#hasManyStale(index);
   }
 
@@ -188,7 +183,7 @@ export class SetIndexer {
     const { lastNumber } = this.#rows;
     for (let left = 0; left === 0; ) {
       yield* this.#pause();
-      if (this.#memory.isFull) return false;
+      if (this.#options.memory.isFull) return false;
       left = this.#step;
       const from = Math.max(this.#lastNumber, headRowCount(this.#view.shape)) + 1;
       this.#rows.walkPlaces(from, (element, place) => {
@@ -196,7 +191,7 @@ export class SetIndexer {
         this.#add(index, element, place);
         return --left > 0;
       });
-      this.#onProgress();
+      this.#options.onProgress();
     }
     return true;
   }
@@ -234,9 +229,9 @@ export class SetIndexer {
 
   /** Returns between two records: a change in the middle of one may be undone. */
   *#pause(): Task {
-    const { scheduler } = this.#graphs.options;
+    const { host, graphs } = this.#options;
     yield;
-    while (this.#host.isMidTransaction || !this.#host.isReadable) yield scheduler.sleep(10);
+    while (host.isMidTransaction || !host.isReadable) yield graphs.options.scheduler.sleep(10);
   }
 
   *#sample(): Iterable<Decoded> {
