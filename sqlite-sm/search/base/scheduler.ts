@@ -20,6 +20,9 @@ export interface SchedulerOptions {
 /** Called before each slice of a task, and regularly while it sleeps. Its error ends the task. */
 export type Guard = () => Error | undefined;
 
+/** A guard returns it when the owner of the task has stopped. It is no failure. */
+export class Stopped extends Error {}
+
 /** Called once, with what the task has thrown or returned. */
 export type OnEnd<Result> = (error: unknown, result: Result | undefined) => void;
 

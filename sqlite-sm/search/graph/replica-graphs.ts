@@ -2,7 +2,7 @@
 // and saved, stopped.
 
 import { paddedLength } from '../../simd/kernels.js';
-import type { Scheduler, Task } from '../base/scheduler.js';
+import { type Scheduler, Stopped, type Task } from '../base/scheduler.js';
 import type { SegmentFiles } from '../base/segment-files.js';
 import type { Decoded } from '../vectors/distances.js';
 import { type Metric, Quantizer } from '../vectors/quantizer.js';
@@ -60,8 +60,6 @@ export class ReplicaGraphs {
     return sum;
   }
 }
-
-class Stopped extends Error {}
 
 /** The place of one graph index, which may not exist yet. */
 export class GraphSlot {

@@ -12,7 +12,7 @@ import assert from 'node:assert/strict';
 import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
 import type { Bytes } from '../base/bytes.js';
 import { LongRead } from '../base/long-read.js';
-import { type Scheduler, Signal, type Task, type Wait } from '../base/scheduler.js';
+import { type Scheduler, Signal, Stopped, type Task, type Wait } from '../base/scheduler.js';
 import type { SegmentFiles } from '../base/segment-files.js';
 import { Contents, type ContentsView } from '../contents/contents.js';
 import { FieldGraphs } from '../contents/field-graphs.js';
@@ -69,8 +69,6 @@ const keysPerTurn = 2 * keysPerStep;
 const fullMemoryWaitMs = 200;
 /** A text of different words takes about so many times its length. */
 const growthFactor = 16;
-
-class Stopped extends Error {}
 
 export class Indexer {
   readonly definition: IndexDefinition;

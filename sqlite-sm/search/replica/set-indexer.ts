@@ -14,7 +14,7 @@ import { headRowCount } from '../../types/vector-set/shape.js';
 import { decode } from '../../types/vector-set/vectors.js';
 import { type IndexedVectors, VectorSetView } from '../../types/vector-set/view.js';
 import { grown } from '../base/arrays.js';
-import type { Task } from '../base/scheduler.js';
+import { Stopped, type Task } from '../base/scheduler.js';
 import type { SearchHost } from '../documents/host.js';
 import { bytesPerYield } from '../graph/graph.js';
 import { fingerprintOf, type GraphIndex } from '../graph/graph-index.js';
@@ -43,8 +43,6 @@ export interface SetIndexerOptions {
   /** `byteLength` may have changed. */
   readonly onProgress: () => void;
 }
-
-class Stopped extends Error {}
 
 export class SetIndexer {
   readonly #rows: IndexedVectors;
