@@ -8,6 +8,7 @@ import {
   keyProperty,
   loadedBytesMax,
   scalarOf,
+  scoreProperty,
 } from '../expressions/document-values.js';
 import { RowBudget } from '../expressions/row-budget.js';
 import { inLowerCase } from '../expressions/strings.js';
@@ -35,8 +36,6 @@ interface Read {
 
 /** The key, the score, a value that the coordinator fills in, or the position of a distance. */
 type HitValue = 'key' | 'score' | 'deferred' | number;
-
-const scoreProperty = '__score';
 
 export class DocumentColumns extends Columns {
   readonly #fields: Map<Bytes, Field>;

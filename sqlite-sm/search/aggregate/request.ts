@@ -1,6 +1,6 @@
 // The arguments of FT.AGGREGATE. Names and functions are checked later, with the index.
 
-import { Arguments, badArguments } from '../base/arguments.js';
+import { Arguments, outOfBounds } from '../base/arguments.js';
 import type { Bytes } from '../base/bytes.js';
 import { SearchError, unsupported } from '../base/errors.js';
 import { defaultQueryOptions, type QueryOptions, readQueryOption } from '../query/options.js';
@@ -64,7 +64,7 @@ function readCursor(args: Arguments): AggregateRequest['cursor'] {
   if (!args.accept('MAXIDLE')) return cursor;
   // redis-py multiplies seconds by 1000, which may leave a fraction.
   const idleMs = Math.round(args.number('MAXIDLE'));
-  if (idleMs < 1) throw badArguments('MAXIDLE', 'Value is outside acceptable bounds');
+  if (idleMs < 1) throw outOfBounds('MAXIDLE');
   cursor.idleMs = Math.min(idleMs, cursorIdleMsMax);
   if (args.accept('COUNT')) cursor.count = readCount(args);
   return cursor;

@@ -45,8 +45,7 @@ export class Arguments {
   integer(option: string, min = 0, max = Number.MAX_SAFE_INTEGER): number {
     const value = this.number(option);
     if (!Number.isInteger(value)) throw badArguments(option, notConvertible);
-    if (value < min || value > max)
-      throw badArguments(option, 'Value is outside acceptable bounds');
+    if (value < min || value > max) throw outOfBounds(option);
     return value;
   }
 
@@ -75,6 +74,10 @@ export class Arguments {
 }
 
 const notConvertible = 'Could not convert argument to expected type';
+
+export function outOfBounds(option: string): SearchError {
+  return badArguments(option, 'Value is outside acceptable bounds');
+}
 
 export function badArguments(option: string, reason: string): SearchError {
   return new SearchError(`Bad arguments for ${option}: ${reason}`);

@@ -3,10 +3,10 @@
 import type { AggregateRequest } from '../aggregate/request.js';
 import { propertyName } from '../aggregate/rows.js';
 import { type Load, type Step, StepReader } from '../aggregate/steps.js';
-import { Arguments, badArguments } from '../base/arguments.js';
+import { Arguments, badArguments, outOfBounds } from '../base/arguments.js';
 import { type Bytes, shown } from '../base/bytes.js';
 import { SearchError, unsupported } from '../base/errors.js';
-import { keyProperty } from '../expressions/document-values.js';
+import { keyProperty, scoreProperty } from '../expressions/document-values.js';
 import { heldHitsMax } from '../matching/matches.js';
 import type { Attribute } from '../query/attributes.js';
 import { defaultQueryOptions, type QueryOptions, readQueryOption } from '../query/options.js';
@@ -42,7 +42,6 @@ export type ScoreKind = 'text' | 'similarity' | 'distance' | 'fused';
 
 const defaults = { count: 10, window: 20, constant: 60, alpha: 0.3, beta: 0.7, limit: 10 };
 const aliasBytesMax = 1024;
-const scoreProperty = '__score';
 const reservedScores: readonly (readonly [Bytes, ScoreKind])[] = [
   [scoreProperty, 'fused'],
   ['__combined_score', 'fused'],
@@ -80,7 +79,7 @@ class Clause extends Map<string, Bytes> {
   number(name: string, min = -Number.MAX_VALUE): number | undefined {
     const value = this.#valueOf(name)?.number(name);
     if (value === undefined || (value >= min && Number.isFinite(value))) return value;
-    throw badArguments(name, 'Value is outside acceptable bounds');
+    throw outOfBounds(name);
   }
 
   #valueOf(name: string): Arguments | undefined {

@@ -16,6 +16,7 @@ import {
   type QueryOptions,
   readQueryOption,
 } from '../query/options.js';
+import { metersByUnit } from '../query/ranges.js';
 import type { Circle, Range } from '../query/syntax.js';
 
 /** FILTER or GEOFILTER, with the name of its field. */
@@ -50,12 +51,6 @@ export interface SearchArguments {
 
 const limitMax = 1_000_000;
 const returnedMax = 1024;
-const metersOfUnits = new Map([
-  ['m', 1],
-  ['km', 1000],
-  ['mi', 1609.34],
-  ['ft', 0.3048],
-]);
 
 export function parseSearch(all: readonly Bytes[], dialect: number): SearchArguments {
   const args = new Arguments(all, 1);
@@ -153,7 +148,7 @@ function readCircle(args: Arguments): Filter {
   const name = args.take('GEOFILTER');
   const [longitude, latitude] = [args.number('GEOFILTER'), args.number('GEOFILTER')];
   const radius = args.number('GEOFILTER');
-  const unit = metersOfUnits.get(args.take('GEOFILTER').toLowerCase());
+  const unit = metersByUnit.get(args.take('GEOFILTER').toLowerCase());
   const isValid = Math.abs(longitude) <= 180 && Math.abs(latitude) <= 90 && radius >= 0;
   if (unit === undefined || !isValid)
     throw badArguments('GEOFILTER', 'Invalid place, radius or unit');

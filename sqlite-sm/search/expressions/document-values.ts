@@ -8,6 +8,7 @@ import type { RowBudget } from './row-budget.js';
 import type { Scalar } from './values.js';
 
 export const keyProperty = '__key';
+export const scoreProperty = '__score';
 
 /** The most that is read of one document, because copying it cannot be paused. */
 export const loadedBytesMax = 4 * 1024 * 1024;

@@ -12,7 +12,7 @@ const literal = /[+-]?(?:inf(?:inity)?|(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?)/iy
 const comparisons = ['==', '!=', '>=', '<=', '>', '<'] as const;
 const infinity = Number.POSITIVE_INFINITY;
 
-const metersByUnit: ReadonlyMap<string, number> = new Map([
+export const metersByUnit: ReadonlyMap<string, number> = new Map([
   ['m', 1],
   ['km', 1000],
   ['mi', 1609.34],

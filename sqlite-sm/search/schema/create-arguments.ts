@@ -1,7 +1,7 @@
 // The arguments of FT.CREATE and FT.ALTER. https://redis.io/docs/latest/commands/ft.create/
 
 import { Arguments } from '../base/arguments.js';
-import { type Bytes, shown } from '../base/bytes.js';
+import { shown } from '../base/bytes.js';
 import { SearchError, unsupported } from '../base/errors.js';
 import { isLanguage } from '../text/stems.js';
 import { normalWord } from '../text/words.js';
@@ -109,12 +109,10 @@ function readFields(args: Arguments, definition: IndexDefinition): Field[] {
 
 /** The remaining arguments. An empty one counts as a byte. */
 function limited(args: Arguments, bytesLeft: number): Arguments {
-  const rest: Bytes[] = [];
-  while (!args.isAtEnd) {
-    const argument = args.take('SCHEMA');
+  const rest = args.rest();
+  for (const argument of rest) {
     bytesLeft -= Math.max(1, argument.length);
     if (bytesLeft < 0) throw new SearchError('The definition of an index is limited to 64 KiB');
-    rest.push(argument);
   }
   return new Arguments(rest);
 }

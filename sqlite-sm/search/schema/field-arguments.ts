@@ -4,7 +4,7 @@ import { Budget } from '../../base/budget.js';
 import { finish } from '../../base/work.js';
 import { JsonError } from '../../types/json/errors.js';
 import { checkPatterns, parseSearchPath } from '../../types/json/path/in-search.js';
-import { type Arguments, badArguments } from '../base/arguments.js';
+import { type Arguments, badArguments, outOfBounds } from '../base/arguments.js';
 import { type Bytes, shown } from '../base/bytes.js';
 import { SearchError, unsupported } from '../base/errors.js';
 import { phoneticMatchers } from '../text/sounds.js';
@@ -123,9 +123,7 @@ function readPhonetic(args: Arguments, flags: FlagMembers): { phonetic: string }
 
 function readWeight(args: Arguments): number {
   const weight = args.number('WEIGHT');
-  if (weight < 0 || !Number.isFinite(weight)) {
-    throw badArguments('WEIGHT', 'Value is outside acceptable bounds');
-  }
+  if (weight < 0 || !Number.isFinite(weight)) throw outOfBounds('WEIGHT');
   return weight;
 }
 

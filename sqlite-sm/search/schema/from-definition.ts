@@ -45,7 +45,7 @@ function vectorArguments(field: VectorField): Bytes[] {
   return [vamana ? 'SVS-VAMANA' : algorithm, ...counted(attributes.sort().flat().map(String))];
 }
 
-function counted(list: readonly Bytes[]): Bytes[] {
+export function counted(list: readonly Bytes[]): Bytes[] {
   return [`${list.length}`, ...list];
 }
 

@@ -7,6 +7,7 @@ import { SearchError } from '../base/errors.js';
 import { parseCreate } from './create-arguments.js';
 import { describeIndex } from './description.js';
 import { fieldFlags } from './field-arguments.js';
+import { counted } from './from-definition.js';
 
 /** Values by their names in lower case. */
 type Pairs = ReadonlyMap<string, unknown>;
@@ -36,7 +37,9 @@ const graphSettings = new Map([
 export function createArgumentsOf(info: unknown): Bytes[] {
   const index = pairsOf(listOf(info, 'pairs'));
   const keys = pairsOf(listIn(index, 'index_definition'));
-  const args = ['ON', textIn(keys, 'key_type'), 'PREFIX'].concat(countedIn(keys, 'prefixes'));
+  const args = ['ON', textIn(keys, 'key_type'), 'PREFIX'].concat(
+    counted(textsIn(keys, 'prefixes')),
+  );
   for (const [name, option] of Object.entries(keyOptions)) {
     if (!keys.has(name)) continue;
     const value = textIn(keys, name);
@@ -44,7 +47,7 @@ export function createArgumentsOf(info: unknown): Bytes[] {
   }
   return args.concat(
     textsIn(index, 'index_options'),
-    index.has('stopwords_list') ? ['STOPWORDS', ...countedIn(index, 'stopwords_list')] : [],
+    index.has('stopwords_list') ? ['STOPWORDS', ...counted(textsIn(index, 'stopwords_list'))] : [],
     'SCHEMA',
     listIn(index, 'attributes').flatMap((field) => fieldArguments(listOf(field, 'attributes'))),
   );
@@ -93,7 +96,7 @@ function vectorArguments(pairs: Pairs, field: Bytes): Bytes[] {
     ...Object.entries(vectorAttributes).flatMap(([name, option]) => [option, textIn(pairs, name)]),
     ...settings.flatMap((name) => [name.toUpperCase(), textIn(pairs, name)]),
   ];
-  return [algorithm, String(list.length), ...list];
+  return [algorithm, ...counted(list)];
 }
 
 function pairsOf(list: readonly unknown[]): Pairs {
@@ -102,11 +105,6 @@ function pairsOf(list: readonly unknown[]): Pairs {
     pairs.set(textOf(list[at], 'names').toLowerCase(), list[at + 1]);
   }
   return pairs;
-}
-
-function countedIn(pairs: Pairs, name: string): Bytes[] {
-  const texts = textsIn(pairs, name);
-  return [String(texts.length), ...texts];
 }
 
 function textsIn(pairs: Pairs, name: string): Bytes[] {

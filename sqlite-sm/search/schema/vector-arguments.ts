@@ -1,6 +1,6 @@
 // What follows VECTOR in a schema: `algorithm count name value …`.
 
-import { Arguments, badArguments } from '../base/arguments.js';
+import { Arguments, badArguments, outOfBounds } from '../base/arguments.js';
 import { shown } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';
 import type { VectorField } from './definition.js';
@@ -103,8 +103,6 @@ function choose<Name extends string>(
 
 function readEpsilon(args: Arguments, option: string): number {
   const epsilon = args.number(option);
-  if (epsilon <= 0 || !Number.isFinite(epsilon)) {
-    throw badArguments(option, 'Value is outside acceptable bounds');
-  }
+  if (epsilon <= 0 || !Number.isFinite(epsilon)) throw outOfBounds(option);
   return epsilon;
 }
