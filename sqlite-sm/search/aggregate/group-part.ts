@@ -16,8 +16,6 @@ import { type LimitStage, planOf, type Transform } from './plan.js';
 import type { AggregateRequest } from './request.js';
 import { Sorter } from './sorter.js';
 
-export type { Loaded };
-
 export class GroupPart {
   /** False: `add` needs nothing from `load`. */
   readonly needsDocuments: boolean;

@@ -4,7 +4,8 @@
 import type { Buffer } from 'node:buffer';
 import type { Reply } from '../../../resp/internal.js';
 import type { Work } from '../../base/work.js';
-import { GroupPart, type Loaded } from '../aggregate/group-part.js';
+import type { Loaded } from '../aggregate/document-columns.js';
+import { GroupPart } from '../aggregate/group-part.js';
 import { packedBytesMax } from '../aggregate/limits.js';
 import { Packer } from '../aggregate/packing.js';
 import { type Bytes, shown } from '../base/bytes.js';

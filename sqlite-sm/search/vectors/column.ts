@@ -17,8 +17,6 @@ import {
 import { isWorthQuantizing, QuantizedRows, type RowFilter, sampleSize } from './quantized.js';
 import { RowSelection } from './row-selection.js';
 
-export { VectorQuery } from './distances.js';
-
 /** For fewer, quantizing the query costs more than it saves. */
 const filteredDocumentsMin = 16;
 

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { finish } from '../../../../sqlite-sm/base/work.js';
 import { SearchError } from '../../../../sqlite-sm/search/base/errors.js';
-import { VectorColumn, VectorQuery } from '../../../../sqlite-sm/search/vectors/column.js';
+import { VectorColumn } from '../../../../sqlite-sm/search/vectors/column.js';
+import { VectorQuery } from '../../../../sqlite-sm/search/vectors/distances.js';
 import { elementTypes } from '../../../../sqlite-sm/simd/element-types.js';
 import { seededRandom } from '../../../faults/seeded-random.js';
 import {

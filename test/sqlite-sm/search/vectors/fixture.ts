@@ -2,7 +2,8 @@
 
 import { finish } from '../../../../sqlite-sm/base/work.js';
 import type { VectorField } from '../../../../sqlite-sm/search/schema/definition.js';
-import { VectorColumn, VectorQuery } from '../../../../sqlite-sm/search/vectors/column.js';
+import { VectorColumn } from '../../../../sqlite-sm/search/vectors/column.js';
+import { VectorQuery } from '../../../../sqlite-sm/search/vectors/distances.js';
 import {
   type ElementType,
   elementTypes,
