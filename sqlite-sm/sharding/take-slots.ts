@@ -2,8 +2,7 @@
 
 import { Buffer } from 'node:buffer';
 import { errors, type Reply } from '../../resp/internal.js';
-import type { SlotRange } from '../base/slot-ranges.js';
-import { parseSlots } from '../base/slot-ranges.js';
+import { parseSlots, type SlotRange } from '../base/slot-ranges.js';
 import { internalCommand } from '../keyspace/command-api/rows.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 

@@ -176,20 +176,14 @@ function readNumber(text: Buffer | undefined): number | undefined {
 export const slotMoveArgs = {
   begin: (source: number, slots: readonly SlotRange[]) =>
     argsOf('holt|begin-move', source, ...slots.flat()),
-  takeKeys: (number: number, batch: number, keys: Buffer) => [
-    ...argsOf('holt|take-keys', number, batch),
-    keys,
-  ],
+  takeKeys: (number: number, batch: number, keys: Buffer) =>
+    argsOf('holt|take-keys', number, batch, keys),
   /** As `takeKeys`, for `SlotCopy.hasParts`. */
-  takeParts: (number: number, batch: number, keys: Buffer) => [
-    ...argsOf('holt|take-parts', number, batch),
-    keys,
-  ],
+  takeParts: (number: number, batch: number, keys: Buffer) =>
+    argsOf('holt|take-parts', number, batch, keys),
   /** As `takeParts`, for `SlotCopy.hasNewerStreams`. */
-  takeStreams: (number: number, batch: number, keys: Buffer) => [
-    ...argsOf('holt|take-streams', number, batch),
-    keys,
-  ],
+  takeStreams: (number: number, batch: number, keys: Buffer) =>
+    argsOf('holt|take-streams', number, batch, keys),
   /** For the last batch of the copy, with the oldest command that can bring it. */
   takeBatch(copy: SlotCopy, number: number, batch: number, keys: Buffer): Buffer[] {
     const { applyVersion, hasNewerStreams, hasParts } = copy;
@@ -226,15 +220,15 @@ export function takeValuesArgs(
   keys: Buffer,
   applyVersion: number,
 ): Buffer[] {
-  return [...argsOf('holt|take-values', number, batch), keys, Buffer.from(String(applyVersion))];
+  return argsOf('holt|take-values', number, batch, keys, applyVersion);
 }
 
 export function deferExpiryArgs(number: number): Buffer[] {
   return argsOf('holt|defer-expiry', number);
 }
 
-function argsOf(name: string, ...numbers: readonly number[]): Buffer[] {
-  return [name, ...numbers].map((word) => Buffer.from(String(word)));
+function argsOf(...words: readonly (string | number | Buffer)[]): Buffer[] {
+  return words.map((word) => (typeof word === 'object' ? word : Buffer.from(String(word))));
 }
 
 // ------------------------------------------------------------------------------ table

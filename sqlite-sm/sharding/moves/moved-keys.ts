@@ -15,6 +15,7 @@ import {
 import { type Element, makeElement, type NumberRange } from '../../base/element.js';
 import { applyVersionMax, featureVersions } from '../../base/versions.js';
 import type { Expiry } from '../../memory/entries.js';
+import type { Keys } from '../../memory/keys.js';
 import { collectionDefinitionOf } from '../../types/registry.js';
 
 export type KeyPiece =
@@ -51,6 +52,11 @@ export interface MovedHead {
   /** The key's version at the source: a client may watch the key. */
   readonly version: number;
   readonly expiry: Expiry;
+}
+
+export function headOf(db: number, keys: Keys, entry: number, name: Buffer): MovedHead {
+  const version = keys.entries.version(entry);
+  return { db, name, type: keys.type(entry), version, expiry: keys.expiry(entry) };
 }
 
 /** `moreBytes` needs the feature `longRecords`, and `patch` needs `coldStorage`. */

@@ -13,6 +13,7 @@ import { type ColdData, ColdMiss } from '../../base/cold-data.js';
 import { databaseCount } from '../../base/command-codec.js';
 import { copyElement, type Element } from '../../base/element.js';
 import { mapKeyOf } from '../../base/map-key.js';
+import type { NamedKey } from '../../base/named-key.js';
 import { slotOf } from '../../base/slot.js';
 import { type SlotRange, slotsIn } from '../../base/slot-ranges.js';
 import { stringType } from '../../base/type-codes.js';
@@ -24,6 +25,7 @@ import {
   applyVersionOfPieces,
   byteLengthOfElement,
   headBytes,
+  headOf,
   type KeyPiece,
   type MovedHead,
   packPieces,
@@ -40,18 +42,11 @@ export interface CopiedKeyspace {
 }
 
 /** A key that does not fit into one piece. */
-interface LongKey {
-  readonly db: number;
-  readonly name: Buffer;
+interface LongKey extends NamedKey {
   /** When the key has changed, the rest is of no use. */
   readonly version: number;
   /** The next element, or byte of a string. */
   readonly from: number;
-}
-
-interface Named {
-  readonly db: number;
-  readonly name: Buffer;
 }
 
 /**
@@ -71,7 +66,7 @@ export class SlotCopy {
   /** Keys of the slot that is being visited, in one database after the other. */
   #entries: { readonly db: number; readonly entries: readonly number[]; next: number }[] = [];
   /** Keys that have changed since they were read, or were not read yet. */
-  readonly #changed = new Map<string, Named>();
+  readonly #changed = new Map<string, NamedKey>();
   #long: LongKey | undefined;
   /** By the same ids as `#changed`. */
   readonly #transfers = new Map<string, StreamTransfer>();
@@ -124,7 +119,7 @@ export class SlotCopy {
     return true;
   }
 
-  #sizeOf({ db, name }: Named): number {
+  #sizeOf({ db, name }: NamedKey): number {
     const keys = this.#databases[db] as Keys;
     const entry = keys.find(name);
     const transfer = this.#transferOf(db, name, entry);
@@ -325,7 +320,7 @@ export class SlotCopy {
     this.#transfers.delete(id);
   }
 
-  #restOfStream({ db, name }: Named, bytesMax: number): KeyPiece | undefined {
+  #restOfStream({ db, name }: NamedKey, bytesMax: number): KeyPiece | undefined {
     if (this.#transfers.size === 0) return undefined;
     const keys = this.#databases[db] as Keys;
     const entry = keys.find(name);
@@ -399,11 +394,6 @@ export class SlotCopy {
     if (isCut) this.#long = { db, name, version, from: elements.at(-1)!.number + 1 };
     return elements;
   }
-}
-
-function headOf(db: number, keys: Keys, entry: number, name: Buffer): MovedHead {
-  const version = keys.entries.version(entry);
-  return { db, name, type: keys.type(entry), version, expiry: keys.expiry(entry) };
 }
 
 function sizeOf(keys: Keys, entry: number): number {

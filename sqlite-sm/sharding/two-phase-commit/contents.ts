@@ -7,7 +7,13 @@ import { stringType } from '../../base/type-codes.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Keys } from '../../memory/keys.js';
 import { putPieces } from '../moves/arrived-keys.js';
-import { type KeyPiece, type MovedHead, packPieces, unpackPieces } from '../moves/moved-keys.js';
+import {
+  headOf,
+  type KeyPiece,
+  type MovedHead,
+  packPieces,
+  unpackPieces,
+} from '../moves/moved-keys.js';
 
 /**
  * The most bytes that a participant sends for one batch. All other batches wait while they are
@@ -49,8 +55,7 @@ export class ContentPacker {
     const entry = keys.find(name);
     this.#spend(name.length);
     if (entry < 0) return { kind: 'removed', head: { db, name } };
-    const version = keys.entries.version(entry);
-    const head = { db, name, type: keys.type(entry), version, expiry: keys.expiry(entry) };
+    const head = headOf(db, keys, entry, name);
     if (head.type !== stringType) {
       return { kind: 'elements', head, elements: this.#elementsOf(keys, entry) };
     }
