@@ -10,6 +10,11 @@ export function failure({ heap }: Machine, text: string): LuaTable {
   return tableWith(heap, 'err', `ERR ${text}`);
 }
 
+/** The same error, to be thrown. */
+export function raised(machine: Machine, text: string): LuaError {
+  return new LuaError(failure(machine, text));
+}
+
 /** The time for reading a long text would not be counted, and all valid numbers are short. */
 export function numberOf(value: Value): number {
   return typeof value === 'string' && value.length > 30 ? Number.NaN : Number(value);
@@ -19,16 +24,10 @@ const levelMax = 3;
 
 /** All replicas run the script, so its messages go nowhere. Mistakes are told as in Redis. */
 export function log(machine: Machine, args: readonly Value[]): Value[] {
-  if (args.length < 2) {
-    throw new LuaError(failure(machine, 'redis.log() requires two arguments or more.'));
-  }
+  if (args.length < 2) throw raised(machine, 'redis.log() requires two arguments or more.');
   const level = numberOf(args[0]);
-  if (Number.isNaN(level)) {
-    throw new LuaError(failure(machine, 'First argument must be a number (log level).'));
-  }
-  if (level < 0 || level > levelMax) {
-    throw new LuaError(failure(machine, 'Invalid debug level.'));
-  }
+  if (Number.isNaN(level)) throw raised(machine, 'First argument must be a number (log level).');
+  if (level < 0 || level > levelMax) throw raised(machine, 'Invalid debug level.');
   return [];
 }
 

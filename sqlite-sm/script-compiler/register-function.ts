@@ -3,7 +3,6 @@
 // https://redis.io/docs/latest/develop/interact/programmability/lua-api/#redis.register_function
 
 import {
-  LuaError,
   LuaTable,
   type Machine,
   makeLibrary,
@@ -13,7 +12,7 @@ import {
   type Value,
 } from '../../lua/index.js';
 import { NameMap } from '../base/name-collections.js';
-import { failure, log, logLevels, releasedVersion, version74 } from './redis-log.js';
+import { log, logLevels, raised, releasedVersion, version74 } from './redis-log.js';
 import { scriptFlags } from './script.js';
 
 export interface LibraryFunction {
@@ -43,20 +42,17 @@ export function isName(text: string): boolean {
 
 function registerFunction(machine: Machine, args: readonly Value[]): Value[] {
   const { host } = machine;
-  const refuse = (text: string): never => {
-    throw new LuaError(failure(machine, text));
-  };
   if (!(host instanceof Registration)) {
-    return refuse('redis.register_function can only be called on FUNCTION LOAD command');
+    throw raised(machine, 'redis.register_function can only be called on FUNCTION LOAD command');
   }
   if (args.length < 1 || args.length > 2) {
-    return refuse('wrong number of arguments to redis.register_function');
+    throw raised(machine, 'wrong number of arguments to redis.register_function');
   }
   const given = args.length === 1 ? readNamed(machine, args[0]) : readPositional(machine, args);
-  if (typeof given === 'string') return refuse(given);
-  if (!isName(given.name)) return refuse(wrongName);
+  if (typeof given === 'string') throw raised(machine, given);
+  if (!isName(given.name)) throw raised(machine, wrongName);
   const key = given.name.toLowerCase();
-  if (host.functions.has(key)) return refuse('Function already exists in the library');
+  if (host.functions.has(key)) throw raised(machine, 'Function already exists in the library');
   host.functions.set(key, given);
   return [];
 }

@@ -24,6 +24,7 @@ import {
   logLevels,
   numberOf,
   presentVersion,
+  raised,
   releasedVersion,
   version74,
 } from '../script-compiler/redis-log.js';
@@ -89,7 +90,7 @@ function aclCheckCmd(machine: Machine, args: Arguments): Value {
   const verdict = calls.mayCall(given);
   if (typeof verdict === 'boolean') return verdict;
   const mistake = verdict === 'unknown' ? 'Invalid command passed to' : 'Wrong number of args for';
-  throw new LuaError(failure(machine, `${mistake} redis.acl_check_cmd()`));
+  throw raised(machine, `${mistake} redis.acl_check_cmd()`);
 }
 
 /** A script can wait for five of these seconds before it reaches its step limit. */
@@ -101,7 +102,7 @@ const osLibrary = makeLibrary({
 });
 
 function sha1hex(machine: Machine, args: Arguments): Value {
-  if (args.length !== 1) throw new LuaError(failure(machine, 'wrong number of arguments'));
+  if (args.length !== 1) throw raised(machine, 'wrong number of arguments');
   const text = typeof args[0] === 'number' ? exactNumberText(args[0]) : args[0];
   const source = typeof text === 'string' ? text : '';
   machine.heap.spend(200 + (source.length >> 2));
@@ -128,24 +129,18 @@ function statusReply(machine: Machine, args: Arguments): Value {
 }
 
 function setresp(machine: Machine, args: Arguments): Value[] {
-  if (args.length !== 1) {
-    throw new LuaError(failure(machine, 'redis.setresp() requires one argument.'));
-  }
+  if (args.length !== 1) throw raised(machine, 'redis.setresp() requires one argument.');
   const version = Math.trunc(numberOf(args[0]));
-  if (version !== 2 && version !== 3) {
-    throw new LuaError(failure(machine, 'RESP version must be 2 or 3.'));
-  }
+  if (version !== 2 && version !== 3) throw raised(machine, 'RESP version must be 2 or 3.');
   (machine.host as ScriptCalls).protocol = version;
   return [];
 }
 
 function setRepl(machine: Machine, args: Arguments): Value[] {
-  if (args.length !== 1) {
-    throw new LuaError(failure(machine, 'redis.set_repl() requires one argument.'));
-  }
+  if (args.length !== 1) throw raised(machine, 'redis.set_repl() requires one argument.');
   if ((numberOf(args[0]) & ~3) !== 0) {
     const flags = 'Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.';
-    throw new LuaError(failure(machine, `Invalid replication flags. ${flags}`));
+    throw raised(machine, `Invalid replication flags. ${flags}`);
   }
   return [];
 }
