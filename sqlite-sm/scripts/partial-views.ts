@@ -6,7 +6,6 @@
 
 import { type ErrorReply, errorReply } from '../../resp/internal.js';
 import { singleShardSlot } from '../base/slot.js';
-import { featuresAt } from '../base/versions.js';
 import type { Command } from '../keyspace/command-api/table.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 
@@ -19,8 +18,8 @@ export function seesPartOfDatabase(keyspace: Keyspace): boolean {
   return slot === undefined || !keyspace.ownedSlots.has(slot);
 }
 
-function seesPartOfCluster({ applyVersion, isForProxy, ownedSlots, declared }: Keyspace): boolean {
-  if (!featuresAt(applyVersion).partialViewErrors) return false;
+function seesPartOfCluster({ features, isForProxy, ownedSlots, declared }: Keyspace): boolean {
+  if (!features.partialViewErrors) return false;
   return declared !== undefined || (isForProxy && !ownedSlots.isAlone);
 }
 

@@ -26,7 +26,6 @@ import { BeyondBudgetError } from '../base/budget.js';
 import { shortages } from '../base/command-codec.js';
 import { luaPrices } from '../base/prices/scripts.js';
 import { seededRandom } from '../base/random-ranks.js';
-import { featuresAt } from '../base/versions.js';
 import type { Refusal } from '../keyspace/command-api/permissions.js';
 import type { CommandTable } from '../keyspace/command-api/table.js';
 import type { FoundFunction } from '../keyspace/group-state/library-store.js';
@@ -46,8 +45,7 @@ import {
   type ScriptMessage,
   type ScriptObserver,
 } from './script-calls.js';
-import type { DecodeUser } from './script-users.js';
-import { ScriptUsers } from './script-users.js';
+import { type DecodeUser, ScriptUsers } from './script-users.js';
 import { ScriptedCommands } from './server-facts.js';
 
 /**
@@ -196,7 +194,7 @@ export class ScriptRunner {
     const isCharged = chargesScripts(keyspace);
     const count = { tokens: 0 };
     if (isCharged) chargeSource(budget, source);
-    const script = this.#compiled.get(key, source, isCorrected(keyspace), count);
+    const script = this.#compiled.get(key, source, keyspace.features.correctedLua, count);
     if (isCharged) chargeTokens(budget, count.tokens);
     if ('kind' in script) return script;
     const reply = use(script);
@@ -287,7 +285,7 @@ export class ScriptRunner {
       const returning = {
         heap,
         protocol,
-        isCorrected: isCorrected(keyspace),
+        isCorrected: keyspace.features.correctedLua,
         bytesLeft: replyBytesMax,
       };
       const reply = toReply(returning, result);
@@ -316,26 +314,22 @@ export class ScriptRunner {
   }
 }
 
-function isCorrected({ applyVersion }: Keyspace): boolean {
-  return featuresAt(applyVersion).correctedLua;
-}
-
 /** Over several groups a script has a tenth of the budget, and needs no further prices. */
-function paysFullCost({ applyVersion, declared }: Keyspace): boolean {
-  return featuresAt(applyVersion).fullCost && declared === undefined;
+function paysFullCost({ features, declared }: Keyspace): boolean {
+  return features.fullCost && declared === undefined;
 }
 
 function limitsOf(keyspace: Keyspace): HeapLimits {
   if (keyspace.declared !== undefined) return { ...scriptLimits, steps: crossGroupStepsMax };
   if (paysFullCost(keyspace))
     return { ...scriptLimits, largeTableNodeSteps: luaPrices.largeTableNode };
-  return isCorrected(keyspace) ? scriptLimits : releasedLimits;
+  return keyspace.features.correctedLua ? scriptLimits : releasedLimits;
 }
 
 function globalsOf(keyspace: Keyspace): typeof presentGlobals {
   if (keyspace.features.redis88Scripts) return presentGlobals;
   if (keyspace.features.redis88Commands) return globalsWithoutOs;
-  return isCorrected(keyspace) ? globals74 : releasedGlobals;
+  return keyspace.features.correctedLua ? globals74 : releasedGlobals;
 }
 
 function programOf(keyspace: Keyspace, { sha1, flags, prototype }: Script): Program {

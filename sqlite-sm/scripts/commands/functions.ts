@@ -10,7 +10,6 @@ import {
   simpleString,
 } from '../../../resp/internal.js';
 import { matchesGlob } from '../../base/glob.js';
-import { featuresAt } from '../../base/versions.js';
 import * as arg from '../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../keyspace/command-api/arguments.js';
 import { wrongSubcommand } from '../../keyspace/command-api/help.js';
@@ -54,14 +53,11 @@ function call(isReadonly: boolean): DataCommand['run'] {
 // ------------------------------------------------------------------------------ changes
 
 function load(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  const { libraries: store, applyVersion } = keyspace;
+  const { libraries: store, features } = keyspace;
   const options = args.slice(2, -1);
   const unknown = options.find((option) => !isWord(option, 'replace'));
   if (unknown !== undefined) return errorReply(`ERR Unknown option given: ${unknown}`);
-  const library = readLibrary(
-    (args.at(-1) as Buffer).toString('latin1'),
-    featuresAt(applyVersion).correctedLua,
-  );
+  const library = readLibrary((args.at(-1) as Buffer).toString('latin1'), features.correctedLua);
   if ('kind' in library) return library;
   const { name } = library;
   if (options.length === 0 && store.libraries.has(name)) {
