@@ -1,7 +1,7 @@
 // Checks a database that is not in use.
 
 import { FatalMachineError, IncompleteDatabaseError } from '../base/errors.js';
-import { Database, sqliteErrorCode } from '../storage/database.js';
+import { Database, sqliteErrorCode, withDatabase } from '../storage/database.js';
 import { acceptDamagedRanges, verifyColdRanges } from '../storage/disk/cold-range-table.js';
 import { findSnapshotDamage } from '../storage/disk/integrity.js';
 import { checkMarker, type MarkerVerdict, removeMarker } from '../storage/disk/marker.js';
@@ -38,8 +38,7 @@ export interface DatabaseContents {
  */
 export function checkDatabaseCopy(path: string): DatabaseContents {
   try {
-    const database = Database.open(path);
-    try {
+    return withDatabase(Database.open(path), (database) => {
       const found = database.prepareColumn<string>('PRAGMA quick_check').all();
       const problems = found.filter((line) => line !== 'ok');
       const appliedIndex = problems.length > 0 ? undefined : readMeta(database).appliedIndex;
@@ -48,9 +47,7 @@ export function checkDatabaseCopy(path: string): DatabaseContents {
         verifyColdRanges(database);
       }
       return { problems, appliedIndex };
-    } finally {
-      database.close();
-    }
+    });
   } catch (error) {
     if (error instanceof IncompleteDatabaseError) {
       return { problems: [], appliedIndex: undefined, rebuildReason: error.reason };
@@ -87,8 +84,7 @@ export function convertToSnapshot(
   onDamaged?: (name: string) => void,
 ): SnapshotEnd | string {
   try {
-    const database = Database.open(path);
-    try {
+    return withDatabase(Database.open(path), (database) => {
       const { appliedIndex: index, appliedTerm: term, stamp } = readMeta(database);
       if (onDamaged !== undefined) {
         for (const name of [...acceptDamagedStrings(database), ...acceptDamagedRanges(database)])
@@ -96,9 +92,7 @@ export function convertToSnapshot(
       }
       database.execute('PRAGMA journal_mode = DELETE');
       return { index, term, stamp };
-    } finally {
-      database.close();
-    }
+    });
   } catch (error) {
     if (error instanceof IncompleteDatabaseError) return error.reason;
     if (!isDamage(error) && !isOfOtherTables(error)) throw error;

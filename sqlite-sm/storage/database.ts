@@ -300,6 +300,18 @@ export class Database {
   }
 }
 
+/** Closes the database when `use` has returned or thrown. */
+export function withDatabase<Result>(
+  database: Database,
+  use: (database: Database) => Result,
+): Result {
+  try {
+    return use(database);
+  } finally {
+    database.close();
+  }
+}
+
 /** SQLite's name of the error, as in `SQLITE_FULL`; `undefined` when it is not SQLite's. */
 export function sqliteErrorCode(error: unknown): string | undefined {
   return error instanceof Sqlite.SqliteError ? error.code : undefined;

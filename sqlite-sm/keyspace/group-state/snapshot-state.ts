@@ -2,7 +2,7 @@
 
 import type { SlotRange } from '../../base/slot-ranges.js';
 import { featuresAt } from '../../base/versions.js';
-import { Database } from '../../storage/database.js';
+import { Database, withDatabase } from '../../storage/database.js';
 import { readFeeds } from '../../storage/disk/feed-tables.js';
 import { snapshotPath } from '../../storage/disk/snapshot.js';
 import { readIndexes, readSlots, readTwoPhaseState } from '../../storage/disk/stored-state.js';
@@ -28,16 +28,13 @@ export interface SnapshotSlots {
  * for a newer apply version: `holt backup` reads the slots of newer servers.
  */
 export function readSnapshotSlots(directory: string): SnapshotSlots {
-  const database = Database.openReadOnly(snapshotPath(directory));
-  try {
+  return withDatabase(Database.openReadOnly(snapshotPath(directory)), (database) => {
     const { counter } = readMetaOfAnyApplyVersion(database, 'the snapshot');
     const { ownedSlots: slots, slotMoves = '' } = readSlots(database);
     if (slotMoves === '') return { slots };
     const { incoming, outgoing } = readMoves(slotMoves);
     return { slots, moves: { incoming, outgoing, counter } };
-  } finally {
-    database.close();
-  }
+  });
 }
 
 export function readSnapshotIndexes(directory: string): readonly CatalogEntry[] {
@@ -46,22 +43,16 @@ export function readSnapshotIndexes(directory: string): readonly CatalogEntry[] 
 
 /** The indexes, and then the synonyms and dictionaries. */
 export function readSnapshotCatalog(directory: string): readonly CatalogItem[] {
-  const database = Database.openReadOnly(snapshotPath(directory));
-  try {
+  return withDatabase(Database.openReadOnly(snapshotPath(directory)), (database) => {
     const { entries, lists = [] } = readCatalog(readIndexes(database).indexes ?? '');
     return [...entries, ...lists];
-  } finally {
-    database.close();
-  }
+  });
 }
 
 export function readSnapshotFeeds(directory: string): Omit<Feed, 'outbox'>[] {
-  const database = Database.openReadOnly(snapshotPath(directory));
-  try {
+  return withDatabase(Database.openReadOnly(snapshotPath(directory)), (database) => {
     return readFeeds(database).map((row) => feedOf({ ...row, items: [] }));
-  } finally {
-    database.close();
-  }
+  });
 }
 
 /** The commands over several groups in the state of a group. */
@@ -74,12 +65,9 @@ export interface SnapshotCommits extends Pick<TwoPhaseState, 'locks' | 'unacknow
 
 /** As `readSnapshotSlots`. */
 export function readSnapshotCommits(directory: string): SnapshotCommits {
-  const database = Database.openReadOnly(snapshotPath(directory));
-  try {
+  return withDatabase(Database.openReadOnly(snapshotPath(directory)), (database) => {
     const { counter, applyVersion } = readMetaOfAnyApplyVersion(database, 'the snapshot');
     const areKnown = featuresAt(applyVersion).twoPhaseCommit;
     return { ...readOpenCommits(readTwoPhaseState(database).rounds), areKnown, counter };
-  } finally {
-    database.close();
-  }
+  });
 }

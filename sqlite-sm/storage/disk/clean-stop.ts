@@ -7,10 +7,13 @@
 // So a file has the nonce only while it is closed. No marker fits a copy that was begun while the
 // file was open, and an old marker does not fit a file that has been opened since. Older releases
 // take this marker for a damaged one, remove it, and rebuild the file.
+//
+// The nonce is written through a connection of its own, because the sync that follows would drop
+// the locks of an open one.
 
 import { Buffer } from 'node:buffer';
 import type { MachineFileStat, MachineFiles } from '../../base/effects.js';
-import { Database, type DatabaseOptions, sqliteErrorCode } from '../database.js';
+import { Database, type DatabaseOptions, sqliteErrorCode, withDatabase } from '../database.js';
 import { readMeta } from '../schema.js';
 
 const cleanStopFormat = 'holt live database marker 2, synced';
@@ -40,7 +43,7 @@ export function parseCleanStop(marker: Buffer | undefined): CleanStop | undefine
 
 /** The first step of a stop. Throws when the database is incomplete, in use, or not writable. */
 export function setNonce(path: string, owner: DatabaseOwner, replica: string): CleanStop {
-  const written = withDatabase(path, {}, (database) => {
+  const written = withDatabase(Database.open(path), (database) => {
     const entry = lastEntryOf(database);
     const nonce = database.prepareColumn<number>('SELECT max(1, random() & 0x7fffffff)').get();
     writeNonce(database, nonce!);
@@ -51,7 +54,7 @@ export function setNonce(path: string, owner: DatabaseOwner, replica: string): C
 
 /** The second step of a start. Returns false if the database has another entry than the marker. */
 export function clearNonce(path: string, stop: CleanStop, options: DatabaseOptions): boolean {
-  return withDatabase(path, options, (database) => {
+  return withDatabase(Database.open(path, options), (database) => {
     if (lastEntryOf(database) !== stop.entry) return false;
     try {
       writeNonce(database, 0);
@@ -106,19 +109,5 @@ function readNonce(files: MachineFiles, path: string): number {
     return bytes.readUInt32BE();
   } finally {
     file.closeSync();
-  }
-}
-
-/** A connection of its own, because the sync that follows would drop the locks of an open one. */
-function withDatabase<Result>(
-  path: string,
-  options: DatabaseOptions,
-  use: (database: Database) => Result,
-): Result {
-  const database = Database.open(path, options);
-  try {
-    return use(database);
-  } finally {
-    database.close();
   }
 }

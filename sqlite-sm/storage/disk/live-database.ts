@@ -6,7 +6,7 @@
 // released it.
 
 import type { MachineFile, MachineFiles } from '../../base/effects.js';
-import { Database, type DatabaseOptions } from '../database.js';
+import { Database, type DatabaseOptions, withDatabase } from '../database.js';
 import { createSchema } from '../schema.js';
 
 export class LiveDatabase {
@@ -52,12 +52,7 @@ export class LiveDatabase {
 
 /** There must be no file with this name. */
 export function createEmptyDatabase(path: string, options: DatabaseOptions): void {
-  const database = Database.open(path, options);
-  try {
-    createSchema(database);
-  } finally {
-    database.close();
-  }
+  withDatabase(Database.open(path, options), createSchema);
 }
 
 /**

@@ -5,7 +5,7 @@
 // needs no right to write. When it is opened as live.db it returns to WAL mode.
 
 import { Buffer } from 'node:buffer';
-import { Database } from '../database.js';
+import { Database, withDatabase } from '../database.js';
 import { readMeta } from '../schema.js';
 
 /** The last entry that a snapshot includes. */
@@ -39,12 +39,7 @@ export function snapshotPath(directory: string): string {
  * nothing.
  */
 export function checkSnapshot(path: string): void {
-  const database = Database.openReadOnly(path);
-  try {
-    readMeta(database, 'the snapshot');
-  } finally {
-    database.close();
-  }
+  withDatabase(Database.openReadOnly(path), (database) => readMeta(database, 'the snapshot'));
 }
 
 /** File format versions for writing and for reading: 1 is a rollback journal, 2 a WAL. */
