@@ -113,8 +113,7 @@ export function* readColdRanges(database: Database): Generator<StoredRange, unde
 
 /** Reads all cold elements, and throws if they are damaged. */
 export function verifyColdRanges(database: Database): void {
-  const table = database.prepareColumn(`SELECT 1 FROM sqlite_schema WHERE name = 'cold_ranges'`);
-  if (table.get() === undefined) return;
+  if (!hasTable(database, 'cold_ranges')) return;
   // Each page is read once.
   database.execute('PRAGMA cache_size = -1024');
   const reader = new ElementReader(database);

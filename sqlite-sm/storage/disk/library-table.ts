@@ -2,6 +2,7 @@
 
 import { Buffer } from 'node:buffer';
 import type { Database } from '../database.js';
+import { hasTable } from '../schema.js';
 import type { LibraryRow } from './disk.js';
 
 const definition = `CREATE TABLE IF NOT EXISTS libraries (
@@ -18,8 +19,7 @@ export function saveLibraries(database: Database, libraries: readonly LibraryRow
 }
 
 export function readLibraries(database: Database): LibraryRow[] {
-  const table = database.prepareColumn("SELECT 1 FROM sqlite_schema WHERE name = 'libraries'");
-  if (table.get() === undefined) return [];
+  if (!hasTable(database, 'libraries')) return [];
   return database
     .prepareRow<[string, Buffer]>('SELECT name, source FROM libraries ORDER BY name')
     .all()

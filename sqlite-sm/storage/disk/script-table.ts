@@ -2,6 +2,7 @@
 
 import { Buffer } from 'node:buffer';
 import type { Database } from '../database.js';
+import { hasTable } from '../schema.js';
 import type { ScriptRow } from './disk.js';
 
 const definition = `CREATE TABLE scripts (
@@ -17,7 +18,7 @@ export class ScriptTable {
 
   constructor(database: Database) {
     this.#database = database;
-    this.#exists = hasTable(database);
+    this.#exists = hasTable(database, 'scripts');
   }
 
   save(scripts: readonly ScriptRow[], removed: readonly number[]): void {
@@ -35,7 +36,7 @@ export class ScriptTable {
 }
 
 export function readScripts(database: Database): ScriptRow[] {
-  if (!hasTable(database)) return [];
+  if (!hasTable(database, 'scripts')) return [];
   return database
     .prepareRow<[number, Buffer, number, Buffer]>(
       'SELECT number, sha1, is_loaded, source FROM scripts ORDER BY number',
@@ -47,11 +48,4 @@ export function readScripts(database: Database): ScriptRow[] {
       isLoaded: isLoaded === 1,
       source: source.toString('latin1'),
     }));
-}
-
-function hasTable(database: Database): boolean {
-  const found = database.prepareColumn(
-    `SELECT 1 FROM sqlite_master WHERE type = 'table' AND name = 'scripts'`,
-  );
-  return found.get() !== undefined;
 }
