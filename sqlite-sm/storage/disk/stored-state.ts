@@ -21,6 +21,10 @@ import { readLibraries, saveLibraries } from './library-table.js';
 import { readScripts, ScriptTable } from './script-table.js';
 import { loadTwoPhaseState, saveTwoPhaseState } from './two-phase-table.js';
 
+/** The definitions of the tables whose only row is a text. */
+const textTables = { slot_moves: slotMovesTable, import: importTable, indexes: indexesTable };
+type TextTable = keyof typeof textTables;
+
 export class StateTables {
   readonly #database: Database;
   readonly #statements: Statements;
@@ -28,9 +32,7 @@ export class StateTables {
   /** As in the file. */
   #spaces: readonly number[];
   #ownedSlots: readonly SlotRange[];
-  #slotMoves: string;
-  #importMode: string;
-  #indexes: string;
+  readonly #texts: Record<TextTable, string>;
   #hasFeeds: boolean;
   #hasTwoPhaseState: boolean;
   #leftOutCount: number;
@@ -42,9 +44,8 @@ export class StateTables {
     this.#scripts = new ScriptTable(database);
     this.#spaces = found.spaces;
     this.#ownedSlots = found.ownedSlots;
-    this.#slotMoves = found.slotMoves ?? '';
-    this.#importMode = found.importMode ?? '';
-    this.#indexes = found.indexes ?? '';
+    const { slotMoves = '', importMode = '', indexes = '' } = found;
+    this.#texts = { slot_moves: slotMoves, import: importMode, indexes };
     this.#hasFeeds = found.feeds !== undefined;
     this.#hasTwoPhaseState = found.rounds !== undefined;
     this.#leftOutCount = found.leftOut?.length ?? 0;
@@ -61,9 +62,10 @@ export class StateTables {
     this.#scripts.save(head.scripts, head.removedScripts);
     if (head.libraries !== undefined) saveLibraries(this.#database, head.libraries);
     this.#saveOwnedSlots(head.ownedSlots);
-    this.#saveSlotMoves(head.slotMoves ?? '');
-    this.#saveImport(head.importMode ?? '');
-    this.#saveIndexes(head.indexes ?? '');
+    // Slots move only when all members of the group know this table.
+    this.#saveText('slot_moves', head.slotMoves ?? '');
+    this.#saveText('import', head.importMode ?? '');
+    this.#saveText('indexes', head.indexes ?? '');
     this.#saveFeeds(head);
     this.#saveTwoPhaseState(head.rounds ?? new Uint8Array(), head.applyVersion);
     this.#saveLeftOut(head.leftOut ?? []);
@@ -83,26 +85,11 @@ export class StateTables {
     this.#ownedSlots = slots;
   }
 
-  /** Slots move only when all members of the group know this table. */
-  #saveSlotMoves(text: string): void {
-    if (text === this.#slotMoves) return;
-    this.#database.execute(slotMovesTable);
-    this.#database.prepareWrite('INSERT OR REPLACE INTO slot_moves VALUES (1, ?)').run(text);
-    this.#slotMoves = text;
-  }
-
-  #saveImport(text: string): void {
-    if (text === this.#importMode) return;
-    this.#database.execute(importTable);
-    this.#database.prepareWrite('INSERT OR REPLACE INTO import VALUES (1, ?)').run(text);
-    this.#importMode = text;
-  }
-
-  #saveIndexes(text: string): void {
-    if (text === this.#indexes) return;
-    this.#database.execute(indexesTable);
-    this.#database.prepareWrite('INSERT OR REPLACE INTO indexes VALUES (1, ?)').run(text);
-    this.#indexes = text;
+  #saveText(table: TextTable, text: string): void {
+    if (text === this.#texts[table]) return;
+    this.#database.execute(textTables[table]);
+    this.#database.prepareWrite(`INSERT OR REPLACE INTO ${table} VALUES (1, ?)`).run(text);
+    this.#texts[table] = text;
   }
 
   #saveFeeds({ feeds = [] }: StateHead): void {
