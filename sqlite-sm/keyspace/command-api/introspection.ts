@@ -20,6 +20,7 @@ import type * as arg from './argument-docs.js';
 import {
   arityFits,
   type Command,
+  findSubcommand,
   type KeyRange,
   type KeySpec,
   keyPlaces,
@@ -221,15 +222,6 @@ const infos: Answer = (known, args) => {
 };
 
 // ------------------------------------------------------------------------------ keys
-
-function findSubcommand(
-  { name, subcommands }: DescribedCommand,
-  given: readonly Buffer[],
-): DescribedCommand | undefined {
-  if (given[1] === undefined) return undefined;
-  const fullName = `${name}|${lowerCase(given[1])}`;
-  return subcommands?.find((each) => each.name === fullName);
-}
 
 const invalidArguments = errorReply('ERR Invalid arguments specified for command');
 
