@@ -56,9 +56,6 @@ export class StateAudit {
   digest(): string {
     this.#state.assertOpen();
     this.#finishEntry();
-    return stateDigest(this.#state.keyspace, {
-      stamp: this.#state.lastStamp,
-      applyVersion: this.#state.keyspace.applyVersion,
-    });
+    return stateDigest(this.#state.keyspace, this.#state.lastStamp);
   }
 }

@@ -16,14 +16,9 @@ import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Keys } from '../../memory/keys.js';
 import { firstSpaceOf } from '../../storage/schema.js';
 
-export interface DigestNumbers {
-  readonly stamp: number;
-  readonly applyVersion: number;
-}
-
 type Column = number | bigint | Uint8Array | null;
 
-export function stateDigest(keyspace: Keyspace, { stamp, applyVersion }: DigestNumbers): string {
+export function stateDigest(keyspace: Keyspace, stamp: number): string {
   const hash = createHash('sha256');
   for (const [keys, entry] of keysById(keyspace.databases.all)) {
     const isString = keys.type(entry) === stringType;
@@ -67,7 +62,8 @@ export function stateDigest(keyspace: Keyspace, { stamp, applyVersion }: DigestN
   for (const { name, source } of keyspace.libraries.libraries.values()) {
     addRow(hash, [Buffer.from(name), Buffer.from(source, 'latin1')]);
   }
-  hash.update(`stamp ${stamp} counter ${keyspace.numbers.last} apply version ${applyVersion}`);
+  const { numbers, applyVersion } = keyspace;
+  hash.update(`stamp ${stamp} counter ${numbers.last} apply version ${applyVersion}`);
   return hash.digest('hex');
 }
 
