@@ -279,12 +279,12 @@ export class SqliteStateMachine {
 
   /** Recent number of bytes of the state that must be in memory: names and short values. */
   get neededBytes(): number {
-    return this.#state.neededBytes;
+    return this.#state.valueMemory.neededBytes;
   }
 
   /** Recent number of bytes that all keys and values would take in memory. */
   get dataBytes(): number {
-    return this.#state.dataBytes;
+    return this.#state.valueMemory.dataBytes;
   }
 
   /** @internal Writes should wait, because changed collections are far beyond the memory limit. */

@@ -93,7 +93,8 @@ export class KeyIndex {
     for (const [first, last] of slots) {
       for (let slot = first; slot <= last; slot += 1) inSlots += this.countInSlot(slot);
     }
-    return inSlots === 0 ? 0 : Math.round((this.#state.dataBytes * inSlots) / this.totalKeyCount);
+    const { dataBytes } = this.#state.valueMemory;
+    return inSlots === 0 ? 0 : Math.round((dataBytes * inSlots) / this.totalKeyCount);
   }
 
   /** Up to `limit` names of keys in a slot, including expired ones that are not deleted yet. */

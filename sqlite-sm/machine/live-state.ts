@@ -193,16 +193,6 @@ export class LiveState {
     return this.#lastStamp;
   }
 
-  /** Recent number of bytes of the state that must be in memory: names and short values. */
-  get neededBytes(): number {
-    return this.valueMemory.neededBytes;
-  }
-
-  /** Recent number of bytes that all keys and values would take in memory. */
-  get dataBytes(): number {
-    return this.valueMemory.dataBytes;
-  }
-
   /** The keys are being loaded, or the state is about to be replaced. */
   get isIncomplete(): boolean {
     return this.#status === 'installing' || this.#status === 'loading';
@@ -535,7 +525,7 @@ export class LiveState {
       cold: this.cold,
       sliceBytes: this.#options.writeBackSliceBytes,
       partBytes: this.#options.writeBackPartBytes,
-      dataBytes: () => this.dataBytes,
+      dataBytes: () => this.valueMemory.dataBytes,
       head: () => ({
         index: this.#appliedIndex,
         term: this.#appliedTerm,

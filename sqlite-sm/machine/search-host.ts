@@ -61,7 +61,7 @@ export class MachineSearchHost implements SearchHost {
   }
 
   get isMemoryFull(): boolean {
-    return this.#state.valueMemory.isExhausted;
+    return this.#state.valueMemory.budget.isExhausted;
   }
 
   get memory() {

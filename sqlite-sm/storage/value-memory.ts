@@ -256,10 +256,6 @@ export class ValueMemory {
     return this.#options.budget;
   }
 
-  get isExhausted(): boolean {
-    return this.#options.budget.isExhausted;
-  }
-
   /** Search indexes have to be in memory, but are no data for `maxmemory`. */
   setIndexBytes(bytes: number): void {
     if (bytes === this.#indexBytes) return;
