@@ -19,10 +19,10 @@ import { assertFitsRow } from '../base/row-limit.js';
 import { codeOf, stringType } from '../base/type-codes.js';
 import { copyBytes, copyOf } from './copies.js';
 import {
+  anyListedFlag,
   type Entries,
   inFileFlag,
   largeFlag,
-  listedFlags,
   typeMask,
   typeShift,
   usedFlag,
@@ -46,7 +46,6 @@ export interface BlocksOptions {
 
 /** The length of the name. */
 export const nameLengthBytes = 4;
-const anyListedFlag = listedFlags[0] | listedFlags[1];
 /**
  * A large block that has to grow gets a sixteenth more than it needs. Blocks of this length have it
  * from the beginning, because copying them takes milliseconds.

@@ -36,6 +36,7 @@ export const inFileFlag = 1 << 24;
 export const valueChangedFlag = 1 << 25;
 /** The key is in one of the two lists of changes, which are used in turns. */
 export const listedFlags = [1 << 26, 1 << 27] as const;
+export const anyListedFlag = listedFlags[0] | listedFlags[1];
 /** A command such as APPEND has written into the string. Only this replica's memory has it. */
 export const writtenIntoFlag = 1 << 28;
 /**
@@ -47,8 +48,7 @@ export const ownBlockFlag = 1 << 29;
 export const textFlag = 1 << 30;
 /** For a collection the same bit says that its cold range is stored, and has not changed since. */
 export const summarizedFlag = textFlag;
-export const writeBackFlags =
-  inFileFlag | valueChangedFlag | listedFlags[0] | listedFlags[1] | usedFlag;
+export const writeBackFlags = inFileFlag | valueChangedFlag | anyListedFlag | usedFlag;
 
 /** Milliseconds since the epoch; a bigint only beyond 2^53. Null: never. */
 export type Expiry = number | bigint | null;

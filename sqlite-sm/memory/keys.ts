@@ -18,6 +18,7 @@ import type { AccessClock } from './access-clock.js';
 import { Blocks, nameLengthBytes } from './blocks.js';
 import { copyBytes } from './copies.js';
 import {
+  anyListedFlag,
   Entries,
   type Expiry,
   exactExpiryFlag,
@@ -25,7 +26,6 @@ import {
   headBytes,
   inFileFlag,
   largeFlag,
-  listedFlags,
   ownBlockFlag,
   slotMask,
   summarizedFlag,
@@ -109,8 +109,6 @@ export interface KeysOptions {
 
 /** A block that is replaced and need not be kept. */
 type OwnBlock = Pick<HeadBefore, 'block' | 'info' | 'valueLength'>;
-
-const anyListedFlag = listedFlags[0] | listedFlags[1];
 
 export class Keys {
   readonly entries = new Entries();

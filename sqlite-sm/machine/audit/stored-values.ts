@@ -8,7 +8,7 @@
 import { Buffer } from 'node:buffer';
 import type { Collection } from '../../keyspace/containers/collection-type.js';
 import type { QueuedKey } from '../../keyspace/key-queue.js';
-import { inFileFlag, listedFlags, valueChangedFlag } from '../../memory/entries.js';
+import { anyListedFlag, inFileFlag, valueChangedFlag } from '../../memory/entries.js';
 import type { Disk } from '../../storage/disk/disk.js';
 import { addToSum, summedElementsMax } from '../../storage/disk/key-sums.js';
 
@@ -18,7 +18,7 @@ const stringBytesPerSample = 1024 * 1024;
 const memoryBytesMax = 8 * 1024 * 1024;
 /** The same for collections, whose elements may have to be decoded first. */
 const elementBytesMax = 2 * 1024 * 1024;
-const changedFlags = valueChangedFlag | listedFlags[0] | listedFlags[1];
+const changedFlags = valueChangedFlag | anyListedFlag;
 
 export class StoredValues {
   /** Complete once `isSummed`. Undefined if too much would have to be summed in memory. */
