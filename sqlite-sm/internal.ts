@@ -24,7 +24,6 @@ export {
   type FeedReport,
   type FeedStatistics,
   feedStatisticNames,
-  noFeedStatistics,
   sumFeedsOverGroups,
   sumOverFeeds,
 } from './feeds/statistics.js';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { type FeedReport, noFeedStatistics } from '../../../../sqlite-sm/internal.js';
+import { type FeedReport, noFeedStatistics } from '../../../../sqlite-sm/feeds/statistics.js';
 import { MadeUpCluster } from './made-up.js';
 
 /** A cluster with one group for each list of feeds. */
