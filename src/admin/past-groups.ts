@@ -29,6 +29,8 @@ import { type StepListener, stepsOf } from './steps.js';
 
 /** The initial state of a group. */
 export interface PastGroup {
+  /** Its number in the source. A restored cluster numbers its groups anew. */
+  readonly group: number;
   readonly title: string;
   readonly at: PastState;
   /** The last entry of the source that is included. */
@@ -123,28 +125,22 @@ export async function settleGroups(
   listener: StepListener,
 ): Promise<PastGroup[]> {
   const groups = await endTwoPhaseCommits(sources, written, scratch, listener);
-  const numbered = groups.map(({ at }, position) => ({ group: sources[position]!.group, at }));
-  const settled = await changeGroups(sources, groups, endsOfMoves(numbered), scratch);
-  const withFeeds = settled.map(({ at, files }, position) => {
-    return { group: sources[position]!.group, at, feeds: readSnapshotFeeds(files) };
-  });
-  const restarted = await changeGroups(sources, settled, restartedFeeds(withFeeds), scratch);
-  return withEqualIndexes(sources, restarted, scratch);
+  const settled = await changeGroups(groups, endsOfMoves(groups), scratch);
+  const withFeeds = settled.map((each) => ({ ...each, feeds: readSnapshotFeeds(each.files) }));
+  const restarted = await changeGroups(settled, restartedFeeds(withFeeds), scratch);
+  return withEqualIndexes(restarted, scratch);
 }
 
 async function withEqualIndexes(
-  sources: readonly OpenSource[],
   groups: readonly PastGroup[],
   scratch: string,
 ): Promise<PastGroup[]> {
   const commands = equalIndexes(
-    groups.map(({ at, files }, position) => {
-      return { group: sources[position]!.group, at, catalog: readSnapshotCatalog(files) };
-    }),
+    groups.map((each) => ({ ...each, catalog: readSnapshotCatalog(each.files) })),
   );
-  const changed = await changeGroups(sources, groups, commands, scratch);
-  return changed.map((each, position) => {
-    const { group } = sources[position]!;
+  const changed = await changeGroups(groups, commands, scratch);
+  return changed.map((each) => {
+    const { group } = each;
     if (!commands.has(group)) return each;
     const text = `group ${group} had other search indexes than the newest group, and got those`;
     return { ...each, warning: each.warning === undefined ? text : `${each.warning}; ${text}` };
@@ -168,7 +164,7 @@ export async function endTwoPhaseCommits(
     if (index === undefined) continue;
     whole[position] = await goBack(source, groups[position]!, index, scratch, listener);
   }
-  return changeGroups(sources, whole, endsOfCommits(withSteps(sources, whole)), scratch);
+  return changeGroups(whole, endsOfCommits(withSteps(sources, whole)), scratch);
 }
 
 function withSteps(sources: readonly OpenSource[], groups: readonly PastGroup[]): GroupWithSteps[] {
@@ -186,9 +182,8 @@ function withSteps(sources: readonly OpenSource[], groups: readonly PastGroup[])
 
 /** Whether each slot is in one group, and no step of a transaction lacks its cause. */
 export function isOneMoment(sources: readonly OpenSource[], groups: readonly PastGroup[]): boolean {
-  const numbered = groups.map(({ at }, position) => ({ group: sources[position]!.group, at }));
   return (
-    missingSlots(numbered).length === 0 &&
+    missingSlots(groups).length === 0 &&
     !haveCommonSlots(groups.map(({ at }) => at.slots)) &&
     (groups.length === 1 || lastWholeEntries(withSteps(sources, groups)).size === 0)
   );
@@ -220,14 +215,13 @@ async function goBack(
 }
 
 async function changeGroups(
-  sources: readonly OpenSource[],
   groups: readonly PastGroup[],
   commandsByGroup: ReadonlyMap<number, readonly PastCommand[]>,
   scratch: string,
 ): Promise<PastGroup[]> {
   const changed = [...groups];
   for (const [position, group] of groups.entries()) {
-    const commands = commandsByGroup.get(sources[position]!.group);
+    const commands = commandsByGroup.get(group.group);
     if (commands === undefined) continue;
     const own = fs.mkdtempSync(join(scratch, 'changed-'));
     const [files, work] = [join(own, 'files'), join(own, 'work')];
@@ -256,7 +250,7 @@ export async function writeGroup(
   const steps = stepsOf(`group ${source.group}`, listener);
   const at = await writePastState(source, bound, work, files, steps);
   fs.rmSync(work, { recursive: true });
-  return { title: source.title, at, sourceIndex: at.index, files };
+  return { group: source.group, title: source.title, at, sourceIndex: at.index, files };
 }
 
 /** A slot that no group owns could never be written. Throws `DirectoryError`. */

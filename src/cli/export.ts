@@ -223,10 +223,10 @@ async function exportSources(
     const states: PastGroup[] = [];
     for (const source of sources) states.push(await stateOf(source, scratch, progress));
     const groups = await endTwoPhaseCommits(sources, states, scratch, progress);
-    const parts = groups.map(({ files }, position) => {
+    const parts = groups.map(({ group, files }) => {
       const records = new SnapshotRecords(files, options);
       snapshots.push(records);
-      return partOf(sources[position]!.group, records);
+      return partOf(group, records);
     });
     checkWhole(parts);
     const summary = await writeRdbFile(parts, write, {
@@ -260,7 +260,7 @@ async function stateOf(
   }
   const { index, term, stamp } = newest.manifest;
   const at = { index, term, stamp, ...readSnapshotSlots(newest.path) };
-  return { title: source.title, at, sourceIndex: index, files: newest.path };
+  return { group: source.group, title: source.title, at, sourceIndex: index, files: newest.path };
 }
 
 function partOf(group: number, records: SnapshotRecords): Part {
