@@ -1,4 +1,4 @@
-// Asks a server for a report that it collects from all replicas.
+// Sends HOLT CLUSTER to a server, also for the reports that it collects from all replicas.
 
 import {
   type Access,
@@ -15,12 +15,30 @@ export interface AskedServer {
   readonly access: Access;
 }
 
+export type Words = readonly (string | number)[];
+
+/** The server that is asked waits up to 10 s for a leader of the metadata group. */
+const requestMs = 20_000;
 /** For the exchange between the servers, some of which may not answer. */
 const exchangeMs = 15_000;
 
+/** `words` follow HOLT CLUSTER. Throws `AdminError`. */
+export async function askCluster<Value>(
+  { address, access }: AskedServer,
+  words: Words,
+  answerMs = requestMs,
+): Promise<Value> {
+  const command = ['HOLT', 'CLUSTER', ...words.map(String)];
+  return JSON.parse(String(await ask(address, access, command, answerMs)));
+}
+
+export function isUnknownSubcommand(error: unknown): boolean {
+  return error instanceof AdminError && /^unknown subcommand/.test(error.message);
+}
+
 /** Undefined if the server's release has no such report. Throws `AdminError`. */
 export async function askForReport<Report>(
-  { address, access }: AskedServer,
+  at: AskedServer,
   request: Exclude<ReportRequest, { kind: 'history' }>,
 ): Promise<Report | undefined> {
   const words =
@@ -28,10 +46,9 @@ export async function askForReport<Report>(
       ? ['SLOT-USAGE', String(request.seconds)]
       : ['CHECK-SHARDING', ...(request.resets ? ['RESET'] : [])];
   try {
-    const ms = reportMsMax(request) + exchangeMs;
-    return JSON.parse(String(await ask(address, access, ['HOLT', 'CLUSTER', ...words], ms)));
+    return await askCluster<Report>(at, words, reportMsMax(request) + exchangeMs);
   } catch (error) {
-    if (error instanceof AdminError && /^unknown subcommand/.test(error.message)) return undefined;
+    if (isUnknownSubcommand(error)) return undefined;
     throw error;
   }
 }

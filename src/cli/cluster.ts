@@ -6,13 +6,13 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Argv } from 'yargs';
-import { AdminError, ask } from '../cluster/index.js';
+import { AdminError } from '../cluster/index.js';
 import { resolveOptions } from '../config/index.js';
 import { DirectoryError } from '../disk/index.js';
 import type { ClusterStatus, Preview } from '../metadata/index.js';
 import type { Diagnosis } from '../monitoring/index.js';
 import { accessOf } from './access.js';
-import type { AskedServer } from './cluster-report.js';
+import { type AskedServer, askCluster, isUnknownSubcommand, type Words } from './cluster-report.js';
 import { movesText, previewText, problemsText, statusText } from './cluster-text.js';
 import { withExitCode1 } from './exit.js';
 import { connectOptions, findServer, type Search, type ServerArguments } from './find-server.js';
@@ -326,29 +326,9 @@ function askedServer(args: ConnectArguments): AskedServer {
   return { address: requireAddress(args.connect), access: accessOf(args) };
 }
 
-async function askCluster(
-  args: ConnectArguments,
-  words: readonly (string | number)[],
-): Promise<unknown> {
-  const text = await ask(
-    requireAddress(args.connect),
-    accessOf(args),
-    ['HOLT', 'CLUSTER', ...words.map(String)],
-    requestMs,
-  );
-  return JSON.parse(String(text));
-}
-
-/** The server that is asked waits up to 10 s for a leader of the metadata group. */
-const requestMs = 20_000;
-
 // ------------------------------------------------------------------------------ changes
 
-async function change(
-  args: object,
-  words: readonly (string | number)[],
-  effect?: Search['effect'],
-): Promise<void> {
+async function change(args: object, words: Words, effect?: Search['effect']): Promise<void> {
   await changeAt(connectArguments(args, effect), words);
 }
 
@@ -361,19 +341,16 @@ function defaultReplicas({ servers }: ClusterStatus): number {
   return Math.min(replicas.default, servers.length);
 }
 
-async function changeAt(
-  connect: ConnectArguments,
-  words: readonly (string | number)[],
-): Promise<void> {
+async function changeAt(connect: ConnectArguments, words: Words): Promise<void> {
   await warnOfSharding(askedServer(connect), String(words[0]));
   if (connect.dryRun) {
-    const preview = (await askCluster(connect, ['DRY-RUN', ...words])) as Preview;
+    const preview = await askCluster<Preview>(askedServer(connect), ['DRY-RUN', ...words]);
     if (preview.note !== undefined) process.stderr.write(`holt: ${preview.note}\n`);
     process.stdout.write(connect.json ? `${JSON.stringify(preview)}\n` : previewText(preview));
     return;
   }
-  const answer = await askCluster(connect, words);
-  const note = (answer as { readonly note?: string } | null)?.note;
+  const answer = await askCluster<{ readonly note?: string } | null>(askedServer(connect), words);
+  const note = answer?.note;
   if (note !== undefined) process.stderr.write(`holt: ${note}\n`);
   const [verb, subject] = words;
   const leaving = verb === 'REMOVE-SERVER' ? Number(subject) : undefined;
@@ -433,8 +410,8 @@ function removedError({ removedServer }: ClusterStatus): AdminError {
 function runSetServers(args: ConnectArguments, addresses: string[], isShrinkOnly: boolean) {
   if (args.json || !args.wait) throw new AdminError('set-servers has no --json and no --no-wait');
   const status = () => statusOf(args);
-  const cluster = { status, change: askCluster.bind(undefined, args), isSettled };
-  return setServers(cluster, addresses, isShrinkOnly);
+  const change = (words: Words) => askCluster(askedServer(args), words);
+  return setServers({ status, change, isSettled }, addresses, isShrinkOnly);
 }
 
 async function runFreeSlots(args: ConnectArguments, lostGroup: number): Promise<void> {
@@ -476,15 +453,15 @@ async function showMoves(args: ConnectArguments, isWatching: boolean): Promise<v
 }
 
 async function statusOf(args: ConnectArguments): Promise<ClusterStatus> {
-  return (await askCluster(args, ['STATUS'])) as ClusterStatus;
+  return askCluster<ClusterStatus>(askedServer(args), ['STATUS']);
 }
 
 /** Servers before 0.12.0 give only the status. */
 async function diagnosisOf(args: ConnectArguments): Promise<Diagnosis | ClusterStatus> {
   try {
-    return (await askCluster(args, ['DIAGNOSE'])) as Diagnosis;
+    return await askCluster<Diagnosis>(askedServer(args), ['DIAGNOSE']);
   } catch (error) {
-    if (!(error instanceof AdminError) || !/^unknown subcommand/.test(error.message)) throw error;
+    if (!isUnknownSubcommand(error)) throw error;
     return statusOf(args);
   }
 }

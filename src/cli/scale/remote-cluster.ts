@@ -1,16 +1,16 @@
 // The questions and requests of `holt cluster scale`. The server that it asks may fail or be
 // removed meanwhile, so it continues with another one.
 
-import { type Access, AdminError, ask } from '../../cluster/index.js';
+import { type Access, AdminError } from '../../cluster/index.js';
 import type { ClusterStatus, ServerCapacity, ServerStatus } from '../../metadata/index.js';
 import type { Address } from '../../options/index.js';
-import type { AskedServer } from '../cluster-report.js';
+import {
+  type AskedServer,
+  askCluster,
+  isUnknownSubcommand,
+  type Words,
+} from '../cluster-report.js';
 import { requireAddress } from '../members.js';
-
-export type Words = readonly (string | number)[];
-
-/** The server that is asked waits up to 10 s for a leader of the metadata group. */
-const requestMs = 20_000;
 
 export class RemoteCluster implements AskedServer {
   readonly access: Access;
@@ -24,9 +24,8 @@ export class RemoteCluster implements AskedServer {
   }
 
   /** `words` follow HOLT CLUSTER. Throws `AdminError`. */
-  async ask<Value>(words: Words, address = this.address): Promise<Value> {
-    const command = ['HOLT', 'CLUSTER', ...words.map(String)];
-    return JSON.parse(String(await ask(address, this.access, command, requestMs))) as Value;
+  ask<Value>(words: Words, address = this.address): Promise<Value> {
+    return askCluster({ address, access: this.access }, words);
   }
 
   /** Throws `AdminError` unless the status is current. The next call then asks another server. */
@@ -54,7 +53,7 @@ export class RemoteCluster implements AskedServer {
     try {
       return await this.ask(['CAPACITY'], requireAddress(address));
     } catch (error) {
-      if (!(error instanceof AdminError) || !/^unknown subcommand/.test(error.message)) throw error;
+      if (!isUnknownSubcommand(error)) throw error;
       throw new AdminError(
         `server ${server} runs ${version ?? 'an old release'}, which cannot scale: upgrade all ` +
           'servers, or use `add-group`, `rebalance` and `spread-slots`. Nothing was changed',

@@ -9,6 +9,7 @@ import {
   type Preview,
   type ServerCapacity,
 } from '../../metadata/index.js';
+import type { Words } from '../cluster-report.js';
 import { problemsText } from '../cluster-text.js';
 import { isConfirmed } from '../confirmation.js';
 import { UsageError } from '../exit.js';
@@ -21,7 +22,7 @@ import { measureSlots, periodCount, periodSecondsMax } from './measure.js';
 import type { ScaleOptions } from './options.js';
 import { dividesKeyspace, isEmpty, makePlan, type ScalePlan } from './plan.js';
 import { planText } from './plan-text.js';
-import type { RemoteCluster, Words } from './remote-cluster.js';
+import type { RemoteCluster } from './remote-cluster.js';
 
 /** How often a plan is made when other changes come first. */
 const plansMax = 3;
