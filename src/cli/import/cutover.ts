@@ -13,10 +13,9 @@ import { Endpoint } from './endpoint.js';
 import { countKeysWithoutFeeds } from './feed-streams.js';
 import { attemptAll, type Fence, fencesOf, liftCommand } from './fence.js';
 import { catchUp, measureLag } from './follow/catch-up.js';
-import { changeOwner, type Groups, isImporting, readGroups } from './follow/groups.js';
+import { type Groups, isImporting, readGroups, tryChangeOwner } from './follow/groups.js';
 import { HoltConnection } from './follow/holt-connection.js';
 import { countSkippedKeys } from './follow/skipped-keys.js';
-import { hasCode } from './follow/writer.js';
 import { differencesOf } from './indexes/holt-indexes.js';
 import { indexText, readIndexes, unlistedNote } from './indexes/source-indexes.js';
 import type { SkipArguments } from './replicas.js';
@@ -192,10 +191,7 @@ async function open(
   owner: string,
   record = '',
 ): Promise<void> {
-  await holt.callAll(changeOwner(anchors, owner, '', record)).catch((error) => {
-    // It may have been sent twice.
-    if (!hasCode(error, 'NOTOWNER')) throw error;
-  });
+  await tryChangeOwner(holt, anchors, owner, '', record);
   const { state } = await readGroups(holt, anchors);
   if (state !== undefined) throw new DirectoryError('The importer has just restarted');
 }

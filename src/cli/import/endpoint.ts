@@ -231,6 +231,10 @@ export function isError(result: Result): result is AdminReplyError {
   return result instanceof AdminReplyError;
 }
 
+export function hasCode(error: unknown, code: string): boolean {
+  return error instanceof AdminReplyError && error.code === code;
+}
+
 export function isTransient(result: Result): boolean {
   return isError(result) && transientCodes.includes(result.code);
 }

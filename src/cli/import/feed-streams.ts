@@ -2,8 +2,8 @@
 // source of an import, and from the past.
 
 import { databaseCount } from '../../../sqlite-sm/internal.js';
+import { hasCode } from './endpoint.js';
 import type { Caller } from './follow/groups.js';
-import { hasCode } from './follow/writer.js';
 
 /** Of the selected database. None for an older release, or a user who may not list feeds. */
 export async function feedStreams(holt: Caller): Promise<Buffer[]> {

@@ -5,11 +5,16 @@ import { type AdminClient, AdminReplyError } from '../../../cluster/index.js';
 import { DirectoryError } from '../../../disk/index.js';
 import type { ClusterStatus } from '../../../metadata/index.js';
 import type { AccessArguments } from '../../access.js';
-import { Endpoint } from '../endpoint.js';
+import { Endpoint, hasCode } from '../endpoint.js';
 import { settingOf } from '../fence.js';
-import { changeOwner, countKeys, type Groups, readGroups } from '../follow/groups.js';
+import {
+  changeOwner,
+  countKeys,
+  type Groups,
+  readGroups,
+  tryChangeOwner,
+} from '../follow/groups.js';
 import { HoltConnection } from '../follow/holt-connection.js';
-import { hasCode } from '../follow/writer.js';
 import { partOfKeys } from '../target.js';
 import { type Patience, waitUntil } from './waiting.js';
 
@@ -168,9 +173,7 @@ export class HoltSide {
   }
 
   async #changeOwner(...args: Parameters<typeof changeOwner>): Promise<void> {
-    await this.#cluster.callAll(changeOwner(...args)).catch((error) => {
-      // It may have been sent twice.
-      if (hasCode(error, 'NOTOWNER')) return;
+    await tryChangeOwner(this.#cluster, ...args).catch((error) => {
       throw error instanceof AdminReplyError ? new DirectoryError(`Holt: ${error.message}`) : error;
     });
   }

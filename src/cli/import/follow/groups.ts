@@ -8,7 +8,7 @@ import {
 } from '../../../../sqlite-sm/internal.js';
 import type { RawReply } from '../../../cluster/index.js';
 import { DirectoryError } from '../../../disk/index.js';
-import { type Endpoint, isError, type Words } from '../endpoint.js';
+import { type Endpoint, hasCode, isError, type Words } from '../endpoint.js';
 import { keyOfSlot } from '../slot-keys.js';
 import type { Position } from './position.js';
 
@@ -92,6 +92,16 @@ export function changeOwner(
   position = '',
 ): readonly Words[] {
   return atomically(anchors.map((key) => ['HOLT', 'IMPORT-OWN', key, expected, owner, position]));
+}
+
+/** NOTOWNER is no error here, because the change may have been sent twice. */
+export async function tryChangeOwner(
+  holt: Caller,
+  ...args: Parameters<typeof changeOwner>
+): Promise<void> {
+  await holt.callAll(changeOwner(...args)).catch((error) => {
+    if (!hasCode(error, 'NOTOWNER')) throw error;
+  });
 }
 
 /** INFO would leave out a group that has no leader. */

@@ -6,12 +6,19 @@ import { randomBytes } from 'node:crypto';
 import { beyondBatch, beyondBudget } from '../../../../sqlite-sm/internal.js';
 import { AdminReplyError, type RawReply } from '../../../cluster/index.js';
 import { DirectoryError } from '../../../disk/index.js';
-import type { Words } from '../endpoint.js';
+import { hasCode, type Words } from '../endpoint.js';
 import { keyText } from '../target.js';
 import { type Part, partsOf } from './batch.js';
 import { keysOf } from './calls.js';
 import { resolve, split, type Transactions } from './cross-group.js';
-import { atomically, type Caller, changeOwner, type Groups, readGroups } from './groups.js';
+import {
+  atomically,
+  type Caller,
+  changeOwner,
+  type Groups,
+  readGroups,
+  tryChangeOwner,
+} from './groups.js';
 import { CannotImportError, ImportEndedError, type Position, refusalOf } from './position.js';
 
 /** The rest of a command's 64 MiB is for the position and the keys. */
@@ -33,16 +40,8 @@ export class Writer {
   /** Begins an import at `first`, or takes over the one in `found`. */
   static async open(holt: Caller, found: Groups, first: Position): Promise<Writer> {
     const owner = randomBytes(16).toString('hex');
-    const change = changeOwner(
-      found.anchors,
-      found.state?.owner ?? '',
-      owner,
-      JSON.stringify(first),
-    );
-    await holt.callAll(change).catch((error) => {
-      // It may have been sent twice.
-      if (!hasCode(error, 'NOTOWNER')) throw error;
-    });
+    const expected = found.state?.owner ?? '';
+    await tryChangeOwner(holt, found.anchors, expected, owner, JSON.stringify(first));
     const groups = await readGroups(holt);
     if (!groups.isUniform) {
       throw new DirectoryError('Only some groups are in import mode. Run `holt end-import` first');
@@ -171,8 +170,4 @@ export class Writer {
       this.#isCalling = false;
     }
   }
-}
-
-export function hasCode(error: unknown, code: string): boolean {
-  return error instanceof AdminReplyError && error.code === code;
 }
