@@ -14,7 +14,7 @@ import { countKeysWithoutFeeds } from './feed-streams.js';
 import { attemptAll, type Fence, fencesOf, liftCommand } from './fence.js';
 import { catchUp, measureLag } from './follow/catch-up.js';
 import { type Groups, isImporting, readGroups, tryChangeOwner } from './follow/groups.js';
-import { HoltConnection } from './follow/holt-connection.js';
+import { connectionTo, type HoltConnection } from './follow/holt-connection.js';
 import { countSkippedKeys } from './follow/skipped-keys.js';
 import { differencesOf } from './indexes/holt-indexes.js';
 import { indexText, readIndexes, unlistedNote } from './indexes/source-indexes.js';
@@ -201,12 +201,6 @@ function stillFenced({ message }: Error, servers: string): DirectoryError {
     `${message}. Writes may still be refused by ${servers}. Run this again; or, if Holt is not ` +
       `open, undo it there with ${liftCommand}`,
   );
-}
-
-function connectionTo(args: AccessArguments & { readonly to: string }, timeoutMs: number) {
-  return new HoltConnection(args, (reason, waitedMs) => {
-    if (waitedMs > timeoutMs) throw new DirectoryError(`No answer from Holt: ${reason}`);
-  });
 }
 
 /** Opens Holt with whatever it has, and does not touch the source. */

@@ -166,6 +166,12 @@ export function foreignNote(key: Pick<Key, 'name' | 'db'>): string {
 
 export const partOfKeys = 'this port has only a part of the keys. Give the base port of a server';
 
+export async function checkBasePort(holt: Endpoint): Promise<void> {
+  const info = await holt.info('server');
+  if (!info.has('holt_version')) throw new DirectoryError(`${holt.name} is not Holt`);
+  if (info.get('redis_mode') === 'cluster') throw new DirectoryError(`${holt.name}: ${partOfKeys}`);
+}
+
 export function reasonOf({ code, message }: AdminReplyError): string {
   return code === 'MOVED' ? partOfKeys : message.replace(/^ERR /, '');
 }

@@ -12,7 +12,7 @@ import { UsageError } from '../exit.js';
 import { type Connected, findServer, type ServerArguments } from '../find-server.js';
 import { buildPastCluster } from '../history/index.js';
 import { Endpoint } from '../import/endpoint.js';
-import { partOfKeys } from '../import/target.js';
+import { checkBasePort } from '../import/target.js';
 import { Progress } from '../progress.js';
 import { say } from '../say.js';
 import { shellWord } from '../shell-word.js';
@@ -154,12 +154,6 @@ function withHolt(
     (client) => use(new Endpoint(client, args.connect)).catch(onError),
     answerMs,
   );
-}
-
-async function checkBasePort(holt: Endpoint): Promise<void> {
-  const info = await holt.info('server');
-  if (!info.has('holt_version')) throw new DirectoryError(`${holt.name} is not Holt`);
-  if (info.get('redis_mode') === 'cluster') throw new DirectoryError(`${holt.name}: ${partOfKeys}`);
 }
 
 /** No error: a restored cluster has another id than the backups of its predecessor. */

@@ -14,8 +14,8 @@ import {
   readGroups,
   tryChangeOwner,
 } from '../follow/groups.js';
-import { HoltConnection } from '../follow/holt-connection.js';
-import { partOfKeys } from '../target.js';
+import { connectionTo, type HoltConnection } from '../follow/holt-connection.js';
+import { checkBasePort } from '../target.js';
 import { type Patience, waitUntil } from './waiting.js';
 
 /** The position of a closed cluster. Its JSON is stored, so the names of its fields stay. */
@@ -43,9 +43,7 @@ export class HoltSide {
 
   constructor(client: AdminClient, args: AccessArguments & { from: string }, timeoutMs: number) {
     this.server = new Endpoint(client, args.from);
-    this.#cluster = new HoltConnection({ ...args, to: args.from }, (reason, waitedMs) => {
-      if (waitedMs > timeoutMs) throw new DirectoryError(`No answer from Holt: ${reason}`);
-    });
+    this.#cluster = connectionTo({ ...args, to: args.from }, timeoutMs);
   }
 
   disconnect(): void {
@@ -55,11 +53,7 @@ export class HoltSide {
   /** Changes no data. Returns what an earlier failback and the cut-over have stored. */
   async check(): Promise<{ closure: Closure | undefined; cutover: string }> {
     const { server } = this;
-    const info = await server.info('server');
-    if (!info.has('holt_version')) throw new DirectoryError(`${server.name} is not Holt`);
-    if (info.get('redis_mode') === 'cluster') {
-      throw new DirectoryError(`${server.name}: ${partOfKeys}`);
-    }
+    await checkBasePort(server);
     const groups = await readGroups(server);
     const closure = closureIn(groups);
     if (closure !== undefined) return { closure, cutover: closure.cutover };

@@ -79,3 +79,10 @@ export class HoltConnection {
     this.#addresses.push(this.#addresses.shift()!);
   }
 }
+
+/** A call gives up with `DirectoryError` after `timeoutMs`. */
+export function connectionTo(args: AccessArguments & { readonly to: string }, timeoutMs: number) {
+  return new HoltConnection(args, (reason, waitedMs) => {
+    if (waitedMs > timeoutMs) throw new DirectoryError(`No answer from Holt: ${reason}`);
+  });
+}
