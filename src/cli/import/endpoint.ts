@@ -147,10 +147,10 @@ export class Endpoint {
   }
 
   /** The keys of the selected database. A key may come twice. */
-  async *scan(): AsyncGenerator<Buffer[], void, void> {
+  async *scan(options: Words = ['COUNT', String(batchKeys)]): AsyncGenerator<Buffer[], void, void> {
     let cursor = '0';
     do {
-      const reply = await this.call('SCAN', cursor, 'COUNT', String(batchKeys));
+      const reply = await this.call('SCAN', cursor, ...options);
       const [next, names] = reply as [Buffer, Buffer[]];
       cursor = String(next);
       if (names.length > 0) yield names;

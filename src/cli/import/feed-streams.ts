@@ -1,9 +1,8 @@
 // The streams of change feeds. Holt writes them itself, so they are expected to differ from the
 // source of an import, and from the past.
 
-import { databaseCount } from '../../../sqlite-sm/internal.js';
 import { hasCode } from './endpoint.js';
-import type { Caller } from './follow/groups.js';
+import { type Caller, databaseSizes } from './follow/groups.js';
 
 /** Of the selected database. None for an older release, or a user who may not list feeds. */
 export async function feedStreams(holt: Caller): Promise<Buffer[]> {
@@ -20,11 +19,8 @@ export function isAmong(name: Buffer, streams: readonly Buffer[]): boolean {
 
 /** Of all databases. It leaves database 0 selected. */
 export async function countKeysWithoutFeeds(holt: Caller): Promise<number> {
-  const databases = [...Array(databaseCount).keys()];
-  const commands = databases.flatMap((db) => [['SELECT', `${db}`], ['DBSIZE']]);
-  const replies = await holt.callAll([...commands, ['SELECT', '0']]);
   let count = 0;
-  for (const [db, size] of replies.filter((reply) => typeof reply === 'number').entries()) {
+  for (const [db, size] of (await databaseSizes(holt)).entries()) {
     const database = inDatabase(holt, db);
     const streams = size === 0 ? [] : await feedStreams(database);
     count += streams.length === 0 ? size : await countOthers(database, streams);

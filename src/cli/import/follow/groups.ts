@@ -104,12 +104,16 @@ export async function tryChangeOwner(
   });
 }
 
-/** INFO would leave out a group that has no leader. */
 export async function countKeys(holt: Caller): Promise<number> {
+  return (await databaseSizes(holt)).reduce((sum, size) => sum + size, 0);
+}
+
+/** It leaves database 0 selected. INFO would leave out a group that has no leader. */
+export async function databaseSizes(holt: Caller): Promise<number[]> {
   const databases = [...Array(databaseCount).keys()];
   const commands = databases.flatMap((db) => [['SELECT', String(db)], ['DBSIZE']]);
   const replies = await holt.callAll([...commands, ['SELECT', '0']]);
-  return replies.reduce<number>((sum, each) => sum + (typeof each === 'number' ? each : 0), 0);
+  return replies.filter((reply) => typeof reply === 'number');
 }
 
 /** A group raises its apply version for a write, and not for a read. This one changes nothing. */

@@ -10,16 +10,11 @@ export async function countSkippedKeys(source: Source, holt: Caller): Promise<nu
   const { position } = await readGroups(holt);
   let count = position?.foreignKeyCount ?? 0;
   for (const pattern of position?.exclude ?? []) {
+    const options = ['MATCH', pattern, 'COUNT', scanCount];
     for (const db of (await source.keyCounts()).keys()) {
       await source.select(db);
       for (const shard of source.shards) {
-        let cursor = '0';
-        do {
-          const reply = await shard.call('SCAN', cursor, 'MATCH', pattern, 'COUNT', scanCount);
-          const [next, names] = reply as [Buffer, Buffer[]];
-          cursor = String(next);
-          count += names.length;
-        } while (cursor !== '0');
+        for await (const names of shard.scan(options)) count += names.length;
       }
     }
   }
