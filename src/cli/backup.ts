@@ -7,7 +7,7 @@
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { nodeFiles, snapshotBytes } from '../../raft/internal.js';
+import { nodeFiles, type SnapshotManifest, snapshotBytes } from '../../raft/internal.js';
 import type { SlotRange } from '../../sqlite-sm/internal.js';
 import { checkBackup, keepUsers } from '../admin/index.js';
 import { type AdminClient, type AdminReply, AdminReplyError } from '../cluster/index.js';
@@ -54,8 +54,8 @@ export async function runBackup(args: BackupArguments): Promise<void> {
       onPassedOver: (replica: string, reason: string) => passedOver.set(replica, reason),
       onUnchecked: (what: string) => unchecked.add(what),
     };
-    const cluster = new ClusterQuestions(args);
-    const { manifests, doubt } = await copyAll(clientSource(args, cluster), place, progress);
+    const cluster = new ClientSource(args);
+    const { manifests, doubt } = await copyAll(cluster, place, progress);
     const users = await cluster.users();
     if (users !== undefined) onDisk(parent, () => keepUsers(whole, users));
     progress.begin('reading the backup back');
@@ -96,8 +96,7 @@ function newerServersWarning(unchecked: readonly string[]): string {
   );
 }
 
-/** Asks about the whole cluster: at --connect, or at another replica if that one has gone. */
-class ClusterQuestions {
+class ClientSource implements BackupSource {
   readonly #args: BackupArguments;
   readonly #addresses: Set<string>;
 
@@ -109,13 +108,38 @@ class ClusterQuestions {
   async shards(): Promise<Shard[]> {
     const shards = await this.#ask(readShards);
     for (const address of shards.flatMap(({ replicas }) => replicas)) this.#addresses.add(address);
-    return shards;
+    // The replica of --connect is asked before the others of its group.
+    const { connect } = this.#args;
+    return shards.map(({ slots, replicas }) => ({
+      slots,
+      replicas: replicas.includes(connect) ? [...new Set([connect, ...replicas])] : replicas,
+    }));
+  }
+
+  withSnapshot(
+    connect: string,
+    use: (snapshot: SnapshotReader) => Promise<void>,
+    cut?: string,
+  ): Promise<SnapshotManifest> {
+    return withReplica({ ...this.#args, connect }, async (client) => {
+      const begin = ['HOLT', 'BACKUP', 'BEGIN', ...(cut === undefined ? [] : [cut])];
+      const manifest: SnapshotManifest = JSON.parse(String(await client.command(...begin)));
+      const { snapshotId } = manifest;
+      await use({
+        manifest,
+        read: (name, offset) =>
+          client.bytes('HOLT', 'BACKUP', 'READ', snapshotId, name, String(offset)),
+      });
+      await client.command('HOLT', 'BACKUP', 'END', snapshotId);
+      return manifest;
+    });
   }
 
   users(): Promise<string | undefined> {
     return this.#ask((client) => readUsers(client, this.#args));
   }
 
+  /** Asks about the whole cluster: at --connect, or at another replica if that one has gone. */
   async #ask<Result>(question: (client: AdminClient) => Promise<Result>): Promise<Result> {
     let first: unknown;
     for (const connect of this.#addresses) {
@@ -129,36 +153,6 @@ class ClusterQuestions {
     }
     throw first;
   }
-}
-
-function clientSource(args: BackupArguments, cluster: ClusterQuestions): BackupSource {
-  return {
-    async shards() {
-      // The replica of --connect is asked before the others of its group.
-      return (await cluster.shards()).map(({ slots, replicas }) => ({
-        slots,
-        replicas: replicas.includes(args.connect)
-          ? [...new Set([args.connect, ...replicas])]
-          : replicas,
-      }));
-    },
-    withSnapshot: (connect, use, cut) =>
-      withReplica({ ...args, connect }, async (client) => {
-        const manifest: SnapshotReader['manifest'] = JSON.parse(
-          String(
-            await client.command('HOLT', 'BACKUP', 'BEGIN', ...(cut === undefined ? [] : [cut])),
-          ),
-        );
-        const { snapshotId } = manifest;
-        await use({
-          manifest,
-          read: (name, offset) =>
-            client.bytes('HOLT', 'BACKUP', 'READ', snapshotId, name, String(offset)),
-        });
-        await client.command('HOLT', 'BACKUP', 'END', snapshotId);
-        return manifest;
-      }),
-  };
 }
 
 /** Replicas are named by their addresses. The master comes last, because it has the most work. */
