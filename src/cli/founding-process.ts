@@ -14,7 +14,7 @@ import {
 } from '../admin/index.js';
 import { replicasPerServerMax } from '../cluster/index.js';
 import { foundingReplicas, groupDirectory } from '../datadir/index.js';
-import { DirectoryError } from '../disk/index.js';
+import { DirectoryError, machineFiles } from '../disk/index.js';
 import { fullDiskError } from './disk-error.js';
 import { buildPastCluster, type PastCluster } from './history/index.js';
 import { Progress } from './progress.js';
@@ -73,11 +73,7 @@ function checkLayout({ founders, target }: FoundingJob, { groups }: PastCluster)
 }
 
 function syncFiles(directory: string): void {
-  for (const name of fs.readdirSync(directory)) {
-    const file = fs.openSync(join(directory, name), 'r');
-    fs.fsyncSync(file);
-    fs.closeSync(file);
-  }
+  for (const name of fs.readdirSync(directory)) machineFiles.makeDurable!(join(directory, name));
   nodeFiles.syncDirectorySync(directory);
 }
 

@@ -4,7 +4,7 @@
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { type SlotRange, snapshotPath } from '../../../sqlite-sm/internal.js';
-import { DirectoryError, writeFileDurably } from '../../disk/index.js';
+import { DirectoryError, machineFiles, writeFileDurably } from '../../disk/index.js';
 import type { Past } from './undo.js';
 
 export interface SavedPast extends Past {
@@ -26,12 +26,7 @@ const manifestName = 'undo.json';
 export function savePast({ clusterId, reachedMs, groups }: SavedPast, parent: string): string {
   const directory = fs.mkdtempSync(join(parent, 'holt-undo-'));
   for (const [position, { files }] of groups.entries()) {
-    const descriptor = fs.openSync(snapshotPath(files), 'r');
-    try {
-      fs.fsyncSync(descriptor);
-    } finally {
-      fs.closeSync(descriptor);
-    }
+    machineFiles.makeDurable!(snapshotPath(files));
     fs.renameSync(files, join(directory, String(position)));
   }
   const slots = groups.map(({ at }) => at.slots);
