@@ -126,12 +126,11 @@ function checkDatabases(file: string, found: readonly number[], wanted: number |
   }
 }
 
-/** At most one chunk. */
-function textAt(file: string, position: number): string {
+export function textAt(file: string, position: number, bytesMax = chunkBytes): string {
   const descriptor = fs.openSync(file, 'r');
   try {
-    const bytes = Buffer.allocUnsafe(chunkBytes);
-    return bytes.toString('latin1', 0, fs.readSync(descriptor, bytes, 0, chunkBytes, position));
+    const bytes = Buffer.allocUnsafe(bytesMax);
+    return bytes.toString('latin1', 0, fs.readSync(descriptor, bytes, 0, bytesMax, position));
   } finally {
     fs.closeSync(descriptor);
   }

@@ -2,6 +2,7 @@
 
 import fs from 'node:fs';
 import type { ServerArguments } from '../find-server.js';
+import { textAt } from '../import/import-file.js';
 
 const repeatable = { type: 'string', array: true, nargs: 1 } as const;
 
@@ -65,15 +66,9 @@ export function isForLoader(args: LoadArguments): boolean {
 
 /** Undefined unless it is a readable, regular file. The RDB importer then reports why. */
 function startOf(file: string): string | undefined {
-  let descriptor: number | undefined;
   try {
-    if (!fs.statSync(file).isFile()) return undefined;
-    descriptor = fs.openSync(file, 'r');
-    const bytes = Buffer.alloc(16);
-    return bytes.toString('latin1', 0, fs.readSync(descriptor, bytes));
+    return fs.statSync(file).isFile() ? textAt(file, 0, 16) : undefined;
   } catch {
     return undefined;
-  } finally {
-    if (descriptor !== undefined) fs.closeSync(descriptor);
   }
 }
