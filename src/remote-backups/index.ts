@@ -2,12 +2,6 @@
 // server's bundle, so it imports only `object-store/`.
 
 export { decryptor, encryptor, openS3Store } from '../object-store/index.js';
-export { checkObjects, downloadBackup, openBackup, type RemoteBackup } from './download.js';
-export {
-  hasAllObjects,
-  isUploadOf,
-  type Manifest,
-  manifestName,
-  readManifest,
-} from './manifest.js';
+export { checkObjects, downloadBackup, openBackup } from './download.js';
+export { hasAllObjects, isUploadOf, manifestName, readManifest } from './manifest.js';
 export { checkIsUnused, uploadBackup } from './upload.js';

@@ -112,7 +112,7 @@ export class Replicas {
 }
 
 /** The announced addresses. An importer announces no port, and is not among them. */
-export function replicasIn(info: Info): Address[] {
+function replicasIn(info: Info): Address[] {
   return [...info].flatMap(([name, value]) => {
     const [, host, port] = /^ip=([^,]*),port=([1-9]\d*)/.exec(value) ?? [];
     return /^slave\d+$/.test(name) && host !== undefined ? [{ host, port: Number(port) }] : [];

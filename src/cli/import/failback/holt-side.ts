@@ -177,6 +177,6 @@ export class HoltSide {
   }
 }
 
-export function closureIn({ state }: Groups): Closure | undefined {
+function closureIn({ state }: Groups): Closure | undefined {
   return state?.isFailback ? (JSON.parse(state.position) as Closure) : undefined;
 }

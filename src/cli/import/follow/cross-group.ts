@@ -29,7 +29,7 @@ const atEnds = new Set(
   'del lpop lpush lpushx persist pexpireat rpop rpush rpushx unlink'.split(' '),
 );
 
-export function isCrossGroup({ groupOfSlots }: Groups, call: Call): boolean {
+function isCrossGroup({ groupOfSlots }: Groups, call: Call): boolean {
   const keys = keysOf(call);
   if (keys.length < 2) return false;
   return new Set(keys.map(({ db, name }) => groupOfSlots[slotOf(db, name)])).size > 1;
