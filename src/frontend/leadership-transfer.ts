@@ -23,16 +23,6 @@ export interface TransferWorld {
 
 const pollMs = 50;
 
-/** An error reply for the client. The code is its first word. */
-class Refusal extends Error {
-  readonly code: 'ERR' | 'NOMEMBER';
-
-  constructor(message: string, code: Refusal['code'] = 'ERR') {
-    super(message);
-    this.code = code;
-  }
-}
-
 /**
  * `text` is a replica id or a server number; undefined stands for the replica that has most of the
  * log. Resolves with the reply for the client. It rejects only because of a bug.
@@ -42,58 +32,44 @@ export async function transferLeader(
   world: TransferWorld,
 ): Promise<Reply> {
   if (!world.log.isLeader) return redirect(world);
-  try {
-    const target = text === undefined ? undefined : findMember(text, world.log);
-    const leader = await handOver(target, world);
-    return mapReply([
-      ['id', leader.replicaId],
-      ['server', leader.serverNumber],
-      ['role', 'leader'],
-    ]);
-  } catch (error) {
-    if (!(error instanceof Refusal)) throw error;
-    return errorReply(`${error.code} ${error.message}`);
-  }
+  if (text === undefined) return handOver(undefined, world);
+  const target = allMembers(world.log.membership)
+    .map(groupMemberOf)
+    .find(({ replicaId, serverNumber }) => text === replicaId || text === String(serverNumber));
+  if (target !== undefined) return handOver(target, world);
+  return errorReply(
+    `NOMEMBER ${text} is neither the id of a member nor the number of a member's server`,
+  );
 }
 
-/** Returns the next leader. */
-async function handOver(
-  target: GroupMember | undefined,
-  world: TransferWorld,
-): Promise<GroupMember> {
+async function handOver(target: GroupMember | undefined, world: TransferWorld): Promise<Reply> {
   const { log, topology, electionTimeoutMs } = world;
-  if (target?.replicaId === topology.selfId) return target;
+  if (target?.replicaId === topology.selfId) return leaderReply(target);
   if (!log.transferLeadership(target?.replicaId)) {
-    throw new Refusal(
+    return errorReply(
       target === undefined
-        ? 'no other voter is up to date, so none can take over the leadership'
-        : `server ${target.serverNumber} cannot take over the leadership: ` +
+        ? 'ERR no other voter is up to date, so none can take over the leadership'
+        : `ERR server ${target.serverNumber} cannot take over the leadership: ` +
             'it is no voter, or has much of the log left to apply',
     );
   }
   const isOver = await until(() => !log.isLeader, 2 * electionTimeoutMs, world);
   if (!isOver)
-    throw new Refusal('no other voter took over the leadership in time: this server keeps it');
+    return errorReply('ERR no other voter took over the leadership in time: this server keeps it');
   const next = await nextLeader(world);
-  if (next !== undefined && (target === undefined || next.replicaId === target.replicaId)) {
-    return next;
+  if (next === undefined) {
+    return errorReply('ERR this server has given up the leadership, and no other has it yet');
   }
-  throw new Refusal(
-    next === undefined
-      ? 'this server has given up the leadership, and no other has it yet'
-      : `server ${next.serverNumber} leads now`,
-  );
+  const isWanted = target === undefined || next.replicaId === target.replicaId;
+  return isWanted ? leaderReply(next) : errorReply(`ERR server ${next.serverNumber} leads now`);
 }
 
-function findMember(text: string, log: MemberLog): GroupMember {
-  const found = allMembers(log.membership)
-    .map(groupMemberOf)
-    .find(({ replicaId, serverNumber }) => text === replicaId || text === String(serverNumber));
-  if (found !== undefined) return found;
-  throw new Refusal(
-    `${text} is neither the id of a member nor the number of a member's server`,
-    'NOMEMBER',
-  );
+function leaderReply({ replicaId, serverNumber }: GroupMember): Reply {
+  return mapReply([
+    ['id', replicaId],
+    ['server', serverNumber],
+    ['role', 'leader'],
+  ]);
 }
 
 async function redirect(world: TransferWorld): Promise<Reply> {
