@@ -1,5 +1,5 @@
-// The port for clients: accepts connections and closes idle ones. `connected-clients.ts` has those
-// that are open, and `waiting-connections.ts` manages those that wait.
+// The port for clients: accepts connections and closes idle ones. `waiting-connections.ts` manages
+// those that wait.
 
 import net from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -15,7 +15,6 @@ import {
 import { ProcessCounter } from '../threads/index.js';
 import type { KnownUser } from '../users/index.js';
 import { type PortOfClients, takeUser } from './acl/user-changes.js';
-import type { ConnectedClients } from './connected-clients.js';
 import { Connection, type ConnectionOwner } from './connection/connection.js';
 import { readThroughBuffer } from './connection/read-buffer.js';
 import { Session } from './connection/session.js';
@@ -51,8 +50,8 @@ export interface ClientPortOptions extends PortOfClients {
   >;
   /** Undefined when the server has no certificate, and so no TLS. */
   readonly certificates: PresentCertificates | undefined;
-  /** Kept up to date here. */
-  readonly clients: ConnectedClients;
+  /** The open connections. Kept up to date here. */
+  readonly clients: Set<Connection>;
   readonly waiting: WaitingConnections;
   /** Runs reads that had waited until their client took earlier replies. */
   readonly runReads: (reads: readonly PendingRead[]) => void;
@@ -268,7 +267,7 @@ export class ClientPort {
       onSubscriberFlushed: (subscriber) => this.#limitBacklog(subscriber),
       onClosed: (closed) => {
         clientCount.add(-1);
-        this.#options.clients.remove(closed);
+        this.#options.clients.delete(closed);
         this.#dispatcher!.forget(closed);
         this.#options.waiting.forget(closed);
         this.#options.blocked.forget(closed);

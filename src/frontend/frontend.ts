@@ -10,8 +10,8 @@ import { Users } from '../users/index.js';
 import { commandRights } from './acl/command-rights.js';
 import { ClientPort, type ClientPortOptions } from './client-port.js';
 import { serverCommands } from './commands/index.js';
-import { ConnectedClients } from './connected-clients.js';
-import type { ProcessFacts, ServerContext } from './server-context.js';
+import type { Connection } from './connection/connection.js';
+import type { ClientView, ProcessFacts, ServerContext } from './server-context.js';
 import { KeyWatch } from './subscriptions/key-watch.js';
 import { Subscriptions } from './subscriptions/subscriptions.js';
 
@@ -29,7 +29,7 @@ export interface FrontendOptions
 }
 
 export class Frontend {
-  readonly connected = new ConnectedClients();
+  readonly connected = new Set<Connection>();
   readonly subscriptions: Subscriptions;
   readonly watch: KeyWatch;
   readonly users: Users;
@@ -44,7 +44,10 @@ export class Frontend {
     this.watch = new KeyWatch({
       settings,
       subscriptions: this.subscriptions,
-      sessionOf: (id) => this.connected.sessionOf(id),
+      sessionOf: (id) => {
+        for (const { session } of this.connected) if (session.id === id) return session;
+        return undefined;
+      },
       onUse: options.onWatchChange,
     });
     this.users = new Users(commandRights, settings.requirepass, process.firstUsers);
@@ -72,7 +75,7 @@ export class Frontend {
       settings,
       clientPort: port,
       nowMs: () => nodeClock.wallMs(),
-      clients: () => this.connected.views,
+      clients: (): readonly ClientView[] => [...this.connected],
       subscriptions: this.subscriptions,
       tracking: this.watch.tracking,
       pause: waiting.pause,

@@ -186,7 +186,7 @@ export class ClusterProxy {
     await this.#sentinel.handOver();
     this.#frontend.clients.endAll();
     const deadline = nodeClock.monotonicMs() + this.#settings.values.electionHoldMs;
-    while (this.#frontend.connected.count > 0 && nodeClock.monotonicMs() < deadline) {
+    while (this.#frontend.connected.size > 0 && nodeClock.monotonicMs() < deadline) {
       await new Promise<void>((resolve) => nodeTimers.after(stopPollMs, resolve));
     }
     this.#close();
