@@ -22,6 +22,7 @@ import type { ClusterView } from '../../cluster/index.js';
 import {
   type Activity,
   type Caller,
+  type GroupStatistics,
   type KeyCounts,
   PendingCommand,
   type ReplyTarget,
@@ -38,17 +39,10 @@ export class GroupKeyspaces {
   readonly #request: (group: number, pending: PendingCommand, isSaving: boolean) => void;
   readonly #onActivity: (group: number, activity: Activity) => void;
   readonly #timers: Pick<Timers, 'after'>;
-  /** The last answer of each group, by database. */
-  readonly #counts = new Map<number, readonly KeyCounts[]>();
-  readonly #scripts = new Map<number, ScriptCounts>();
-  readonly #search = new Map<number, SearchStatistics | undefined>();
-  readonly #feeds = new Map<number, FeedStatistics | undefined>();
-  readonly #snapshots = new Map<number, SnapshotReport | undefined>();
-  /**
-   * The slots whose keys are in `#counts`; undefined for groups of earlier releases, which do not
-   * tell.
-   */
-  readonly #slots = new Map<number, readonly SlotRange[] | undefined>();
+  /** The last answer of each group. */
+  readonly #answers = new Map<number, GroupStatistics>();
+  /** Those of them whose keys count. Groups of earlier releases do not tell their slots. */
+  readonly #counted = new Map<number, GroupStatistics>();
   /** Groups that have not answered the last question. */
   readonly #silent = new Set<number>();
 
@@ -72,7 +66,7 @@ export class GroupKeyspaces {
   of(database: number): KeyCounts {
     const sum = { keys: 0, expires: 0, ttlMs: 0, volatileHashes: 0 };
     for (const { group } of this.#view.map.groups) {
-      const told = this.#counts.get(group)?.[database] ?? noKeys;
+      const told = this.#counted.get(group)?.databases[database] ?? noKeys;
       sum.keys += told.keys;
       sum.expires += told.expires;
       sum.ttlMs += told.expires * told.averageTtlMs;
@@ -84,7 +78,9 @@ export class GroupKeyspaces {
 
   /** SCRIPT LOAD brings a script to all groups, where it takes memory, but it is one script. */
   get scripts(): ScriptCounts {
-    const told = this.#view.map.groups.map(({ group }) => this.#scripts.get(group) ?? noScripts);
+    const told = this.#view.map.groups.map(
+      ({ group }) => this.#answers.get(group)?.scripts ?? noScripts,
+    );
     const most = (name: keyof ScriptCounts): number =>
       Math.max(0, ...told.map((each) => each[name]));
     const all = (name: keyof ScriptCounts): number =>
@@ -99,19 +95,21 @@ export class GroupKeyspaces {
   }
 
   get search(): SearchStatistics {
-    const owners = this.#view.map.groups.filter(({ slots }) => slots.length > 0);
-    return sumSearchStatistics(owners.flatMap(({ group }) => this.#search.get(group) ?? []));
+    return sumSearchStatistics(this.#ofOwners.flatMap((answer) => answer?.search ?? []));
   }
 
   get feeds(): FeedStatistics {
-    const owners = this.#view.map.groups.filter(({ slots }) => slots.length > 0);
-    return sumFeedsOverGroups(owners.flatMap(({ group }) => this.#feeds.get(group) ?? []));
+    return sumFeedsOverGroups(this.#ofOwners.flatMap((answer) => answer?.feeds ?? []));
   }
 
   /** The last report about snapshots from each group that may have keys. */
   get told(): readonly (SnapshotReport | undefined)[] {
+    return this.#ofOwners.map((answer) => answer?.snapshots);
+  }
+
+  get #ofOwners(): (GroupStatistics | undefined)[] {
     const owners = this.#view.map.groups.filter(({ slots }) => slots.length > 0);
-    return owners.map(({ group }) => this.#snapshots.get(group));
+    return owners.map(({ group }) => this.#answers.get(group));
   }
 
   /**
@@ -136,8 +134,8 @@ export class GroupKeyspaces {
   get #isWhole(): boolean {
     const { groups } = this.#view.map;
     if (groups.length === 1) return true;
-    const asked = groups.filter(({ group, slots }) => slots.length > 0 || this.#slots.has(group));
-    const told = asked.map(({ group }) => this.#slots.get(group));
+    const asked = groups.filter(({ group, slots }) => slots.length > 0 || this.#counted.has(group));
+    const told = asked.map(({ group }) => this.#counted.get(group)?.slots);
     if (told.includes(undefined)) return true;
     const counted = told.flatMap((slots) => slots!);
     const sum = counted.reduce((count, [first, last]) => count + last - first + 1, 0);
@@ -159,8 +157,7 @@ export class GroupKeyspaces {
     };
     for (const { group, slots } of this.#view.map.groups) {
       if (slots.length === 0 && !areMoving) {
-        this.#counts.delete(group);
-        this.#slots.delete(group);
+        this.#counted.delete(group);
         continue;
       }
       this.#silent.add(group);
@@ -176,14 +173,10 @@ export class GroupKeyspaces {
 
   #onReply(group: number, reply: Reply, snapshots: SnapshotRequest | undefined): void {
     if (isErrorReply(reply)) return snapshots?.onTold(group, reply);
-    const told = unpackStatistics(reply);
-    if (told.activity !== undefined) this.#onActivity(group, told.activity);
-    this.#scripts.set(group, told.scripts);
-    this.#search.set(group, told.search);
-    this.#feeds.set(group, told.feeds);
-    this.#counts.set(group, told.databases);
-    this.#slots.set(group, told.slots);
-    this.#snapshots.set(group, told.snapshots);
+    const { activity, ...told } = unpackStatistics(reply);
+    if (activity !== undefined) this.#onActivity(group, activity);
+    this.#answers.set(group, told);
+    this.#counted.set(group, told);
     this.#silent.delete(group);
     snapshots?.onTold(group, told.snapshots);
   }
