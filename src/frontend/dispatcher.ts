@@ -22,7 +22,7 @@
 // write is put into an entry as well, and a write that follows an unfinished read waits for it:
 // commands of a connection take effect in order.
 
-import { type Reply, wrongArity } from '../../resp/internal.js';
+import { type ErrorReply, type Reply, wrongArity } from '../../resp/internal.js';
 import {
   type Awaited,
   arityFits,
@@ -226,18 +226,13 @@ export class Dispatcher {
   #runServerCommand(connection: Connection, command: ServerCommand, args: Buffer[]): boolean {
     const { session } = connection;
     if (!arityAllows(command.arity, args.length)) {
-      const refusal = wrongArity(command.name);
-      return command.name === 'exec'
-        ? this.#transactions.abort(connection, refusal)
-        : this.#outcomes.refuse(connection, refusal);
+      return this.#refuseServerCommand(connection, command, wrongArity(command.name));
     }
     const needsUser =
       !command.flags.includes('no_auth') &&
       command.needsNoUser?.(this.#parts.context, args) !== true;
     if (!session.isAuthenticated && needsUser) {
-      return command.name === 'exec'
-        ? this.#transactions.abort(connection, notAuthenticated)
-        : this.#outcomes.refuse(connection, notAuthenticated);
+      return this.#refuseServerCommand(connection, command, notAuthenticated);
     }
     const data = command.findData?.(args, this.#parts.context, session);
     // From here on the row is found by its own name: `memory|usage` for MEMORY USAGE.
@@ -253,11 +248,7 @@ export class Dispatcher {
       if (forbidden === undefined && data?.isWrite && isOfImporter(data)) {
         return this.#outcomes.refuse(connection, limitedImporter);
       }
-      if (forbidden !== undefined) {
-        return command.name === 'exec'
-          ? this.#transactions.abort(connection, forbidden)
-          : this.#outcomes.refuse(connection, forbidden);
-      }
+      if (forbidden !== undefined) return this.#refuseServerCommand(connection, command, forbidden);
     }
     if (isListening(session) && !commandsWhileListening.has(command.name)) {
       return this.#outcomes.refuse(connection, notWhileListening(this.#outcomes.commandName!));
@@ -275,6 +266,15 @@ export class Dispatcher {
       return this.#searches.run(connection, command, args);
     if (command.name === 'monitor') this.#monitors.add(connection);
     return this.#serverCommands.run(connection, command, args);
+  }
+
+  #refuseServerCommand(
+    connection: Connection,
+    { name }: ServerCommand,
+    error: ErrorReply,
+  ): boolean {
+    if (name === 'exec') return this.#transactions.abort(connection, error);
+    return this.#outcomes.refuse(connection, error);
   }
 
   #dispatchData(connection: Connection, command: Command, args: Buffer[]): boolean {
