@@ -96,9 +96,11 @@ export class Statistics {
   resetCount = 0;
   readonly requestTimes = new RequestTimes();
   readonly hotKeys: HotKeys;
-  #opsPerSecond = 0;
-  #inputBytesPerSecond = 0;
-  #outputBytesPerSecond = 0;
+  /** Commands a second over the last sample period. */
+  opsPerSecond = 0;
+  /** The same of bytes from clients, and to them. */
+  inputBytesPerSecond = 0;
+  outputBytesPerSecond = 0;
   /** Values at the last sample. */
   #sampledCommands = 0;
   #sampledInputBytes = 0;
@@ -141,20 +143,6 @@ export class Statistics {
     if (isToProxy) this.errorsToProxies.set(code, (this.errorsToProxies.get(code) ?? 0) + 1);
   }
 
-  /** Commands a second over the last sample period. */
-  get opsPerSecond(): number {
-    return this.#opsPerSecond;
-  }
-
-  /** The same of bytes from clients, and to them. */
-  get inputBytesPerSecond(): number {
-    return this.#inputBytesPerSecond;
-  }
-
-  get outputBytesPerSecond(): number {
-    return this.#outputBytesPerSecond;
-  }
-
   /** Called about once a second. */
   sample(nowMs: number): void {
     const elapsedMs = nowMs - this.#sampledAtMs;
@@ -163,9 +151,9 @@ export class Statistics {
     this.slotLoad.endPeriod();
     this.hotKeys.endPeriod(nowMs);
     const perSecond = (count: number): number => Math.round((count * 1000) / elapsedMs);
-    this.#opsPerSecond = perSecond(this.commandsProcessed - this.#sampledCommands);
-    this.#inputBytesPerSecond = perSecond(this.netInputBytes - this.#sampledInputBytes);
-    this.#outputBytesPerSecond = perSecond(this.netOutputBytes - this.#sampledOutputBytes);
+    this.opsPerSecond = perSecond(this.commandsProcessed - this.#sampledCommands);
+    this.inputBytesPerSecond = perSecond(this.netInputBytes - this.#sampledInputBytes);
+    this.outputBytesPerSecond = perSecond(this.netOutputBytes - this.#sampledOutputBytes);
     this.#sampledCommands = this.commandsProcessed;
     this.#sampledInputBytes = this.netInputBytes;
     this.#sampledOutputBytes = this.netOutputBytes;
@@ -196,9 +184,9 @@ export class Statistics {
     this.resetCount += 1;
     this.keyspace.reset();
     this.slotLoad.reset();
-    this.#opsPerSecond = 0;
-    this.#inputBytesPerSecond = 0;
-    this.#outputBytesPerSecond = 0;
+    this.opsPerSecond = 0;
+    this.inputBytesPerSecond = 0;
+    this.outputBytesPerSecond = 0;
     this.#sampledCommands = 0;
     this.#sampledInputBytes = 0;
     this.#sampledOutputBytes = 0;
