@@ -296,7 +296,7 @@ function endText(host = '?', port = 0): string {
   return addressText({ host, port });
 }
 
-function listenAt(server: net.Server, host: string, port: number): Promise<net.Server> {
+export function listenAt(server: net.Server, host: string, port: number): Promise<net.Server> {
   return new Promise((resolve, reject) => {
     server.once('error', reject);
     server.listen({ host, port, backlog: 511, ipv6Only: true }, () => {

@@ -3,7 +3,7 @@
 export { commandRights } from './acl/command-rights.js';
 export { readUserFile } from './acl/user-file.js';
 export { ClusterProxy } from './base-port/cluster-proxy.js';
-export { type ConsoleClient, checkPort, type PortThreads } from './client-port.js';
+export { type ConsoleClient, checkPort, listenAt, type PortThreads } from './client-port.js';
 export { clientBytes, overheadBytes } from './commands/memory.js';
 export { lastSaveSeconds } from './commands/persistence.js';
 export { Dispatcher } from './dispatcher.js';

@@ -4,7 +4,7 @@
 import http from 'node:http';
 import net from 'node:net';
 import { nodeDescriptors } from '../../raft/internal.js';
-import { handshakeByte, shakeHands } from '../frontend/index.js';
+import { handshakeByte, listenAt, shakeHands } from '../frontend/index.js';
 import { addressText, type BindAddress, listenOnEach } from '../options/index.js';
 import type { HttpAnswer } from './http-answer.js';
 
@@ -102,18 +102,14 @@ export class HttpPort {
     for (const { socket } of this.#visitors) socket.destroy();
   }
 
-  #listenOn(host: string): Promise<net.Server> {
+  async #listenOn(host: string): Promise<net.Server> {
     const { port, onWarning } = this.#options;
     const listener = net.createServer({ noDelay: true }, (socket) => this.#accept(socket));
-    return new Promise((resolve, reject) => {
-      listener.once('error', reject);
-      listener.listen({ host, port, ipv6Only: true }, () => {
-        listener.on('error', ({ message: reason }) =>
-          onWarning('cannot accept a connection at the HTTP port', { reason }),
-        );
-        resolve(listener);
-      });
-    });
+    await listenAt(listener, host, port);
+    listener.on('error', ({ message: reason }) =>
+      onWarning('cannot accept a connection at the HTTP port', { reason }),
+    );
+    return listener;
   }
 
   #accept(socket: net.Socket): void {
