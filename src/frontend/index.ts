@@ -6,7 +6,6 @@ export { ClusterProxy } from './base-port/cluster-proxy.js';
 export { type ConsoleClient, checkPort, listenAt, type PortThreads } from './client-port.js';
 export { clientBytes, overheadBytes } from './commands/memory.js';
 export { lastSaveSeconds } from './commands/persistence.js';
-export { Dispatcher } from './dispatcher.js';
 export { Frontend } from './frontend.js';
 export { MemberAdministration } from './member-administration.js';
 export { ReplicaPort } from './replica-port.js';
