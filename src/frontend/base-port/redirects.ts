@@ -12,12 +12,13 @@
 // commands for the slot wait here.
 
 import type { Reply } from '../../../resp/internal.js';
-import { commandByteLength, encodeCommand, transactionKind } from '../../../sqlite-sm/internal.js';
+import { transactionKind } from '../../../sqlite-sm/internal.js';
 import type { ClusterMap, ClusterView, Route } from '../../cluster/index.js';
 import {
   commandOf,
   crossSlotReply,
   decodeOwn,
+  encodedCommand,
   frameKind,
   type GroupLink,
   PendingCommand,
@@ -260,8 +261,7 @@ export class Redirects {
       // Its keys may change before the other parts are answered.
       part.tracked = pending.tracked;
       gathering.add(part);
-      const own = Buffer.alloc(commandByteLength(args));
-      encodeCommand(own, 0, decoded.kind, decoded.db, args);
+      const own = encodedCommand(decoded.kind, decoded.db, args);
       const slots = slotsOf(decodeOwn(own));
       // It may be sent back again, and has no more time than the whole.
       const kept = { untilMs, place };
