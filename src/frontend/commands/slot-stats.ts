@@ -16,6 +16,7 @@ import type { SlotUsage } from '../../cluster/index.js';
 import { slotsInRanges } from '../../transactions/index.js';
 import { subcommandSyntaxError } from './containers.js';
 import { whenReported } from './holt-reports.js';
+import { parseCount } from './numbers.js';
 import { type Block, lowerCase, type Run, type Subcommand } from './table.js';
 
 const metrics = [
@@ -78,9 +79,8 @@ function parseOrder(args: readonly Buffer[]): Selection | ErrorReply {
 }
 
 function numberIn(given: Buffer, least: number, most: number): number | undefined {
-  const text = given.toString('latin1', 0, 8);
-  const number = Number(text);
-  return /^(?:0|[1-9]\d*)$/.test(text) && number >= least && number <= most ? number : undefined;
+  const number = parseCount(given);
+  return number !== undefined && number >= least && number <= most ? number : undefined;
 }
 
 function replyOf(select: Selection, slots: readonly SlotRange[], counts: Counts): Reply {
