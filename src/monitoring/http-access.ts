@@ -11,7 +11,7 @@
 
 import net from 'node:net';
 import { isLoopback } from '../options/index.js';
-import type { KnownUser, Users } from '../users/index.js';
+import { type KnownUser, mayRun, type Users } from '../users/index.js';
 import { type HttpAnswer, textAnswer } from './http-answer.js';
 
 /** What is known of the sender of a request. */
@@ -80,11 +80,6 @@ function identify({ authorization, certificateName }: Sender, rules: AccessRules
     if (user?.user.isOn === true) return user;
   }
   return users.default.needsNoPassword ? users.default : undefined;
-}
-
-/** `command`: in lower case, as `slowlog|get` for a subcommand. */
-export function mayRun({ permissions }: KnownUser, command: string): boolean {
-  return permissions?.some(({ commands }) => commands === 'all' || commands.has(command)) ?? true;
 }
 
 /**

@@ -1,10 +1,10 @@
 // What the HTTP port answers. Only the console can change anything.
 
+import { mayRun } from '../users/index.js';
 import {
   type AccessRules,
   isFromOtherSite,
   isOwnHost,
-  mayRun,
   type Sender,
   userOf,
 } from './http-access.js';

@@ -23,4 +23,4 @@ export {
   withChange,
 } from './user-list.js';
 export { databasesText, userFlags, userText } from './user-text.js';
-export { KnownUser, permissionsOf, Users } from './users.js';
+export { KnownUser, mayRun, permissionsOf, Users } from './users.js';

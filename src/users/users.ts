@@ -69,6 +69,11 @@ export class KnownUser {
   }
 }
 
+/** `command`: in lower case, as `slowlog|get` for a subcommand. */
+export function mayRun({ permissions }: Pick<KnownUser, 'permissions'>, command: string): boolean {
+  return permissions?.some(({ commands }) => commands === 'all' || commands.has(command)) ?? true;
+}
+
 function loginOf({ hasNoPassword, passwords }: User): object {
   return { hasNoPassword, passwords };
 }

@@ -4,6 +4,7 @@
 import { type ErrorReply, errorReply, type Reply, wrongArity } from '../../../resp/internal.js';
 import { slotCount } from '../../../sqlite-sm/internal.js';
 import { type Answer, type ClusterRequest, isChange } from '../../metadata/index.js';
+import { mayRun } from '../../users/index.js';
 import { auditOf } from '../audit.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';
@@ -135,10 +136,8 @@ export function blockOnCluster(
 }
 
 /** As on the dashboard, keys are shown to a user who could see them in SLOWLOG GET. */
-export function mayReadKeys({ permissions }: Session): boolean {
-  return (
-    permissions?.some(({ commands }) => commands === 'all' || commands.has('slowlog|get')) ?? true
-  );
+export function mayReadKeys(session: Session): boolean {
+  return mayRun(session, 'slowlog|get');
 }
 
 function withRightsOf(session: Session, request: ClusterRequest): ClusterRequest {
