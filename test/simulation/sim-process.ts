@@ -404,7 +404,7 @@ export class SimProcess {
       clock,
       chance: seededChance(world.seed * 2000 + world.eventCount),
       onDecided: () => replies.onSlotsTaken(),
-      onEvent: (_level, fields, text) => server.tell(`${text} ${JSON.stringify(fields)}`),
+      onEvent: (_level, text, fields) => server.tell(`${text} ${JSON.stringify(fields)}`),
     });
   }
 

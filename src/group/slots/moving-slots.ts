@@ -128,7 +128,7 @@ export class MovingSlots {
       timers,
       monotonicMs: () => clock.monotonicMs(),
       settings,
-      onEvent: (level, text, fields) => onEvent(level, fields, text),
+      onEvent,
     });
   }
 }

@@ -80,7 +80,7 @@ export interface SlotMoverOptions extends Pick<MovePaceOptions, 'clientCommands'
   readonly onMoved: (slots: readonly SlotRange[], target: number) => void;
   /** It is decided who serves slots that were handed over: clients go on. */
   readonly onDecided: () => void;
-  readonly onEvent: (level: 'info' | 'warn', fields: object, text: string) => void;
+  readonly onEvent: (level: 'info' | 'warn', text: string, fields: object) => void;
 }
 
 /** Keys that move together. Their slots are handed over at once. */
@@ -281,8 +281,8 @@ export class SlotMover {
     if (!this.#options.useVersion()) {
       onEvent(
         'warn',
-        { target },
         'slots do not move yet: a replica is missing, or its release cannot move them',
+        { target },
       );
       return yield* this.#pause(refusedMs);
     }
@@ -295,7 +295,7 @@ export class SlotMover {
       // Keys of these slots are still being deleted there, or it has just lost its leader.
       const isPassing = isErrorReply(begun) && /^(?:TRYAGAIN|UNCERTAIN) /.test(begun.text);
       if (!isPassing) {
-        onEvent('warn', { target, reply: shown(begun) }, 'the other group refuses the slots');
+        onEvent('warn', 'the other group refuses the slots', { target, reply: shown(begun) });
         this.#options.onRefused?.(target, shown(begun));
       }
       return yield* this.#pause(isPassing ? retryMs : refusedMs);
@@ -307,11 +307,8 @@ export class SlotMover {
     } catch (error) {
       if (!(error instanceof MoveFailed)) throw error;
       this.#check(term);
-      onEvent(
-        'warn',
-        { target, reason: error.message },
-        'slots have not moved, and will be tried again',
-      );
+      const fields = { target, reason: error.message };
+      onEvent('warn', 'slots have not moved, and will be tried again', fields);
       if (error.pauseMs === refusedMs) this.#options.onRefused?.(target, error.message);
       // After the hand-over, the target is asked what has become of it.
       if (this.#options.machine.outgoingMoves.length > 0) return;
@@ -366,7 +363,7 @@ export class SlotMover {
     this.#lastBytesMax = longLastBytesMax;
     const pauseMs = Math.round(this.#options.monotonicMs() - handedOverMs);
     yield* this.#decide(term, { target, number, slots }, true);
-    onEvent('info', { target, slots: slots.length, pauseMs }, 'slots have moved');
+    onEvent('info', 'slots have moved', { target, slots: slots.length, pauseMs });
   }
 
   /**
@@ -545,11 +542,8 @@ export class SlotMover {
   *#resolve(term: number, move: OutgoingMove): Procedure {
     const reply = yield* this.#ask(term, move.target, slotMoveArgs.abort(move.number));
     if (reply === 0 || reply === 1) return yield* this.#decide(term, move, reply === 1);
-    this.#options.onEvent(
-      'warn',
-      { target: move.target, reply },
-      'no group serves the slots until the target says whether it has them',
-    );
+    const text = 'no group serves the slots until the target says whether it has them';
+    this.#options.onEvent('warn', text, { target: move.target, reply });
     yield* this.#pause(retryMs);
   }
 

@@ -361,7 +361,7 @@ const linkIdBytes = 16;
 
 /** Slot moves, two-phase commit, feeds, expiry and comparisons, which append their own entries. */
 function withBackgroundWork(parts: ReturnType<typeof withAdmission>) {
-  const { config, log, machine, node, served, versions, gate, timers, group: view } = parts;
+  const { config, machine, node, served, versions, gate, timers, group: view } = parts;
   const common = {
     group: config.group,
     replicaId: config.replicaId,
@@ -391,7 +391,7 @@ function withBackgroundWork(parts: ReturnType<typeof withAdmission>) {
     useVersion: () => versions.useIfKnown(slotMovesVersion),
     clientCommands: () => parts.measurements.statistics.totalCalls + twoPhase.partCount,
     onDecided: () => gate.replies.onSlotsTaken(),
-    onEvent: (level, fields, text) => log[level](fields, text),
+    onEvent: parts.onEvent,
   });
   const feeds = new FeedDelivery({
     ...common,

@@ -135,7 +135,7 @@ class World {
       onSent: () => {},
       onMoved: () => {},
       onDecided: () => this.events.push('decided'),
-      onEvent: (_level, _fields, text) => this.events.push(text),
+      onEvent: (_level, text) => this.events.push(text),
     });
   }
 
