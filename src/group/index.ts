@@ -27,6 +27,7 @@ export {
 export { type HistoryEvent, readEvents } from './history/event-log.js';
 export { type HistoryOffer, ReplicaHistory } from './history/replica-history.js';
 export { KeyChanges } from './key-changes.js';
+export { openOwnLink } from './own-links.js';
 export { adviceWithoutPeers, withFittingAdvice } from './recovery/advice.js';
 export { ApplyingNote } from './recovery/applying-note.js';
 export { KeyComparison } from './recovery/key-comparison.js';

@@ -3,7 +3,6 @@
 //
 // It has links of its own, also to its own group, so a delivery never waits behind those writers.
 
-import type { Chance, Clock, Timers } from '../../../raft/internal.js';
 import type { Reply } from '../../../resp/internal.js';
 import {
   type Feed,
@@ -12,31 +11,19 @@ import {
   type WriteLimit,
   writeKind,
 } from '../../../sqlite-sm/internal.js';
-import type { ClusterView } from '../../cluster/index.js';
-import {
-  encodedCommand,
-  frameKind,
-  GroupCommands,
-  type GroupCommandsOptions,
-} from '../../link/index.js';
+import { encodedCommand, frameKind, type GroupCommands } from '../../link/index.js';
+import { type OwnLinkOptions, openOwnLink } from '../own-links.js';
 import { InternalCommand, type ProposalLog, propose } from '../proposals.js';
 import { FeedSender, type SenderOptions } from './feed-sender.js';
 
-export interface FeedDeliveryOptions
-  extends Pick<GroupCommandsOptions, 'connect' | 'settings' | 'onEvent'> {
-  readonly replicaId: string;
+export interface FeedDeliveryOptions extends OwnLinkOptions {
   readonly machine: Pick<SqliteStateMachine, 'feeds'>;
   readonly log: ProposalLog;
-  readonly cluster: ClusterView;
-  readonly timers: Timers;
-  readonly clock: Pick<Clock, 'monotonicMs'>;
-  readonly chance: Pick<Chance, 'bytes'>;
   /** Called regularly while there is a limit, and with undefined when it ends. */
   readonly onWriteLimit: (limit: WriteLimit | undefined) => void;
 }
 
 const tickMs = 25;
-const idBytes = 16;
 /** With this share of an outbox in use, one port may write as fast as events are delivered. */
 const steadyFill = 1 / 8;
 const keysPerSecondMin = 100;
@@ -161,7 +148,7 @@ export class FeedDelivery {
   }
 
   #linkTo(group: number): GroupCommands {
-    const { cluster, replicaId, chance } = this.#options;
+    const { cluster } = this.#options;
     for (const [each, link] of this.#links) {
       if (cluster.group(each) !== undefined) continue;
       this.#links.delete(each);
@@ -169,17 +156,7 @@ export class FeedDelivery {
     }
     const known = this.#links.get(group);
     if (known !== undefined) return known;
-    // A group keeps one link for each id. The replica's other links differ in the first two bytes.
-    const server = Buffer.from(replicaId, 'hex').subarray(0, idBytes);
-    server[2] = ~server[2]!;
-    const link = new GroupCommands({
-      ...this.#options,
-      group,
-      view: cluster,
-      incarnation: chance.bytes(idBytes),
-      server,
-      monotonicMs: this.#senderOptions.monotonicMs,
-    });
+    const link = openOwnLink(this.#options, group, 'feeds');
     this.#links.set(group, link);
     return link;
   }

@@ -1,40 +1,30 @@
 // The moves of slots to other groups: what a replica does for them while it leads, and what it
 // tells the metadata group.
 
-import type { Chance, Clock, Timers } from '../../../raft/internal.js';
+import type { Clock } from '../../../raft/internal.js';
 import type { SqliteStateMachine } from '../../../sqlite-sm/internal.js';
-import type { ClusterView } from '../../cluster/index.js';
-import { type Connect, GroupCommands } from '../../link/index.js';
 import type { SlotProgress, SlotReport, SlotTask } from '../../metadata/index.js';
 import type { ServerOptions } from '../../options/index.js';
+import { type OwnLinkOptions, openOwnLink } from '../own-links.js';
 import type { ServedSlots } from './served-slots.js';
 import { SlotMover, type SlotMoverOptions } from './slot-mover.js';
 import { SlotProgressMeter } from './slot-progress.js';
 
-export interface MovingSlotsOptions {
+export interface MovingSlotsOptions extends OwnLinkOptions {
   readonly group: number;
-  readonly replicaId: string;
   readonly machine: SqliteStateMachine;
   readonly log: SlotMoverOptions['log'];
   readonly served: Pick<ServedSlots, 'gate' | 'onDecided'>;
   readonly useVersion: () => boolean;
   readonly clientCommands: SlotMoverOptions['clientCommands'];
-  readonly cluster: ClusterView;
-  readonly connect: Connect;
-  readonly settings: Readonly<
-    Pick<ServerOptions, 'electionHoldMs' | 'slowlogLogSlowerThan' | 'slotMoveRate'>
-  >;
-  readonly timers: Timers;
+  readonly settings: OwnLinkOptions['settings'] & Readonly<Pick<ServerOptions, 'slotMoveRate'>>;
   readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs'>;
-  readonly chance: Pick<Chance, 'bytes'>;
   /** Clients that waited for a slot go on. */
   readonly onDecided: () => void;
-  readonly onEvent: SlotMoverOptions['onEvent'];
 }
 
 const lookMs = 500;
 const importerSilenceMs = 15_000;
-const sessionIdBytes = 16;
 
 export class MovingSlots {
   readonly #options: MovingSlotsOptions;
@@ -51,7 +41,7 @@ export class MovingSlots {
     this.#mover = new SlotMover({
       ...options,
       gate: served.gate,
-      connect: (target) => this.#connect(target),
+      connect: (target) => openOwnLink(options, target, 'slotMoves'),
       bytesPerSecondMax: () => settings.slotMoveRate,
       monotonicMs,
       onSent: (target, byteLength) => this.#meter.onSent(target, byteLength),
@@ -115,21 +105,6 @@ export class MovingSlots {
       ...(hasEvents && { hasEvents }),
       ...(progress.length > 0 && { slotProgress: progress }),
     };
-  }
-
-  #connect(group: number): GroupCommands {
-    const { cluster, connect, settings, replicaId, timers, clock, chance, onEvent } = this.#options;
-    return new GroupCommands({
-      group,
-      view: cluster,
-      connect,
-      incarnation: chance.bytes(sessionIdBytes),
-      server: Buffer.from(replicaId, 'hex').subarray(0, sessionIdBytes),
-      timers,
-      monotonicMs: () => clock.monotonicMs(),
-      settings,
-      onEvent,
-    });
   }
 }
 

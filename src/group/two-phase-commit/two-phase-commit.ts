@@ -1,12 +1,10 @@
 // Connects a replica's coordinator and participant for cross-group commands. See README.md.
 
-import type { Chance, Clock, RaftNode, Snapshot, Timers } from '../../../raft/internal.js';
+import type { RaftNode, Snapshot } from '../../../raft/internal.js';
 import type { SqliteStateMachine } from '../../../sqlite-sm/internal.js';
-import type { ClusterView } from '../../cluster/index.js';
-import { type Connect, GroupCommands, otherIdOf } from '../../link/index.js';
 import type { GroupReport, SlotReport } from '../../metadata/index.js';
-import type { ServerOptions } from '../../options/index.js';
 import { confirmState } from '../confirmation.js';
+import { type OwnLinkOptions, openOwnLink } from '../own-links.js';
 import type { ReplicaGate } from '../replica-gate.js';
 import type { CrossGroupCall } from '../sessions/cross-group-requests.js';
 import { CommitLog, type CommitLogOptions } from './commit-log.js';
@@ -18,25 +16,18 @@ import { OrphanedLocks } from './orphaned-locks.js';
 import { Participant, type ParticipantOptions } from './participant.js';
 
 export interface TwoPhaseCommitOptions
-  extends Pick<ParticipantOptions, 'group' | 'owns' | 'ownerOf' | 'versions' | 'capacity'> {
-  readonly replicaId: string;
+  extends OwnLinkOptions,
+    Pick<ParticipantOptions, 'group' | 'owns' | 'ownerOf' | 'versions' | 'capacity'> {
   readonly machine: SqliteStateMachine;
   readonly listener: CoordinatorOptions['listener'];
   readonly log: CommitLogOptions['log'];
   /** For backups and operators. Without it, cuts fail and locks cannot be freed manually. */
   readonly node?: RaftNode;
   readonly gate: Pick<ReplicaGate, 'held' | 'twoPhase' | 'waiting' | 'links' | 'onSlotsFree'>;
-  readonly cluster: ClusterView;
-  readonly connect: Connect;
-  readonly settings: Readonly<Pick<ServerOptions, 'electionHoldMs' | 'slowlogLogSlowerThan'>>;
-  readonly timers: Timers;
-  readonly clock: Pick<Clock, 'monotonicMs'>;
-  readonly chance: Pick<Chance, 'bytes'>;
-  readonly onEvent: (level: 'info' | 'warn', text: string, fields: object) => void;
 }
 
 const tickMs = 100;
-const idBytes = 16;
+const batchIdBytes = 16;
 /** A lock that outlasts an election is shown to operators. */
 const reportedMs = 2000;
 
@@ -55,7 +46,7 @@ export class TwoPhaseCommit {
     const { gate, clock, chance, node } = options;
     const log = new CommitLog({
       ...options,
-      connect: (group) => this.#connect(group),
+      connect: (group) => openOwnLink(options, group, 'twoPhase'),
       flush: () => gate.waiting.flush(),
     });
     this.#log = log;
@@ -69,7 +60,7 @@ export class TwoPhaseCommit {
       ...options,
       log,
       monotonicMs: () => clock.monotonicMs(),
-      newBatchId: () => chance.bytes(idBytes).toString('hex'),
+      newBatchId: () => chance.bytes(batchIdBytes).toString('hex'),
     });
     const forCuts = {
       log,
@@ -155,20 +146,5 @@ export class TwoPhaseCommit {
     // Links stop waiting for long-held locks.
     if (gate.held.isLong) gate.links.onSpace();
     gate.waiting.flush();
-  }
-
-  #connect(group: number): GroupCommands {
-    const { cluster, connect, settings, replicaId, timers, clock, chance, onEvent } = this.#options;
-    return new GroupCommands({
-      group,
-      view: cluster,
-      connect,
-      timers,
-      settings,
-      onEvent,
-      incarnation: chance.bytes(idBytes),
-      server: otherIdOf(Buffer.from(replicaId, 'hex').subarray(0, idBytes)),
-      monotonicMs: () => clock.monotonicMs(),
-    });
   }
 }

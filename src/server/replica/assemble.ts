@@ -35,6 +35,7 @@ import {
   linkThreads,
   MovingSlots,
   OwnCapacity,
+  openOwnLink,
   passesDryRun,
   RecordGuard,
   ReplicaGate,
@@ -50,7 +51,6 @@ import {
   type StateRepair,
   TwoPhaseCommit,
 } from '../../group/index.js';
-import { GroupCommands } from '../../link/index.js';
 import { slotMovesVersion } from '../../metadata/index.js';
 import type { Settings } from '../../options/index.js';
 import type { Measurements } from '../../statistics/index.js';
@@ -357,8 +357,6 @@ function withAdmission(parts: ReturnType<typeof withRaft>) {
   return { ...parts, versions, capacityWatch, gate, segments, search };
 }
 
-const linkIdBytes = 16;
-
 /** Slot moves, two-phase commit, feeds, expiry and comparisons, which append their own entries. */
 function withBackgroundWork(parts: ReturnType<typeof withAdmission>) {
   const { config, machine, node, served, versions, gate, timers, group: view } = parts;
@@ -373,6 +371,7 @@ function withBackgroundWork(parts: ReturnType<typeof withAdmission>) {
     timers,
     clock: nodeClock,
     chance: nodeChance,
+    onEvent: parts.onEvent,
   };
   const twoPhase = new TwoPhaseCommit({
     ...common,
@@ -383,7 +382,6 @@ function withBackgroundWork(parts: ReturnType<typeof withAdmission>) {
     owns: parts.owns,
     ownerOf: (slot) => served.ownerOf(slot),
     capacity: parts.capacityWatch.capacity,
-    onEvent: parts.onEvent,
   });
   const slots = new MovingSlots({
     ...common,
@@ -391,12 +389,10 @@ function withBackgroundWork(parts: ReturnType<typeof withAdmission>) {
     useVersion: () => versions.useIfKnown(slotMovesVersion),
     clientCommands: () => parts.measurements.statistics.totalCalls + twoPhase.partCount,
     onDecided: () => gate.replies.onSlotsTaken(),
-    onEvent: parts.onEvent,
   });
   const feeds = new FeedDelivery({
     ...common,
     onWriteLimit: (limit) => gate.limitWrites('feeds', limit),
-    onEvent: parts.onEvent,
   });
   const housekeeping = new Housekeeping({
     machine,
@@ -411,15 +407,7 @@ function withBackgroundWork(parts: ReturnType<typeof withAdmission>) {
   });
   const keyComparison = new KeyComparison({
     machine,
-    openLink: () =>
-      new GroupCommands({
-        ...common,
-        view: view.cluster,
-        incarnation: nodeChance.bytes(linkIdBytes),
-        server: nodeChance.bytes(linkIdBytes),
-        monotonicMs: () => nodeClock.monotonicMs(),
-        onEvent: parts.onEvent,
-      }),
+    openLink: () => openOwnLink(common, config.group, 'keyComparison'),
   });
   return { ...parts, slots, twoPhase, feeds, housekeeping, keyComparison };
 }
