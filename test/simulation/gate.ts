@@ -8,7 +8,7 @@ import { Session } from '../../src/frontend/connection/session.js';
 import type { Dispatcher } from '../../src/frontend/dispatcher.js';
 import { ReplicaPort } from '../../src/frontend/replica-port.js';
 import type { ReplicaContext, ServerContext } from '../../src/frontend/server-context.js';
-import { type Capacity, capacityOf } from '../../src/group/capacity/capacity.js';
+import { Capacity } from '../../src/group/capacity/capacity.js';
 import { GroupVersion } from '../../src/group/group-version.js';
 import { KeyChanges } from '../../src/group/key-changes.js';
 import { ReplicaGate, type ReplicaGateOptions } from '../../src/group/replica-gate.js';
@@ -52,7 +52,7 @@ export class Gate extends ReplicaGate {
     const { node, machine, topology, measurements, slots, timers } = options;
     const keyChanges = new KeyChanges({ machine, timers });
     const watch = new SimKeyWatch(timers, hasNotifications, () => keyChanges.onUse());
-    const capacity = capacityOf({
+    const capacity = new Capacity({
       disk,
       data: { isFull: false },
       memory: { isExhausted: false },

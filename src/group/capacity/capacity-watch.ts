@@ -16,7 +16,7 @@ import { Eviction, type EvictionOptions, type WaitingClients } from '../expiry/e
 import type { GroupLimit } from '../expiry/group-limit.js';
 import type { Logger } from '../recovery/replica-state.js';
 import { Backpressure } from './backpressure.js';
-import { type Capacity, capacityOf, type HandingOver } from './capacity.js';
+import { Capacity, type HandingOver } from './capacity.js';
 import type { OwnCapacity } from './own-capacity.js';
 import { memoryBudget } from './thread-memory.js';
 import { VoterMemory } from './voter-memory.js';
@@ -85,7 +85,7 @@ export class CapacityWatch {
       timers: nodeTimers,
       onSpace: options.onSpace,
     });
-    this.capacity = capacityOf({
+    this.capacity = new Capacity({
       machine,
       disk: own.disk,
       data: this.#eviction,

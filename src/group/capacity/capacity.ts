@@ -26,24 +26,6 @@ import {
   voterMemoryFullReply,
 } from '../../link/index.js';
 
-export interface Capacity {
-  /** The refusal for commands that need more space; undefined when they are accepted. */
-  readonly refusal: ErrorReply | undefined;
-  /**
-   * The shortage of which scripts are told. Scripts are accepted even without free space, because
-   * most of them only release something.
-   */
-  readonly shortage: Shortage;
-  /** The refusal for this command. */
-  refusalOf(command: Command, db: number, args: readonly Buffer[]): ErrorReply | undefined;
-  /** Set while only an importer may write, and after a failback. */
-  readonly importRefusal?: ErrorReply | undefined;
-  /** Some slots are served by no group just now: writes that concern all keys have to wait. */
-  readonly isHandingOver: boolean;
-  /** Writes arrive faster than they are applied or saved, and the next one has to wait. */
-  holdsWrites(): boolean;
-}
-
 /** Whether some slots are served by no group, and whether that has taken long. */
 export type HandingOver = 'no' | 'briefly' | 'long';
 
@@ -67,22 +49,20 @@ export interface CapacityOptions {
   readonly holdsWrites?: () => boolean;
 }
 
-export function capacityOf(options: CapacityOptions): Capacity {
-  return new ReplicaCapacity(options);
-}
-
 /** A class, because V8 keeps an object literal with getters as a hash table. */
-class ReplicaCapacity implements Capacity {
+export class Capacity {
   readonly #options: CapacityOptions;
 
   constructor(options: CapacityOptions) {
     this.#options = options;
   }
 
+  /** Writes arrive faster than they are applied or saved, and the next one has to wait. */
   holdsWrites(): boolean {
     return this.#options.holdsWrites?.() === true;
   }
 
+  /** The refusal for commands that need more space; undefined when they are accepted. */
   get refusal(): ErrorReply | undefined {
     const { disk, data, memory, voters } = this.#options;
     if (disk.isLow) return diskLowReply;
@@ -92,6 +72,10 @@ class ReplicaCapacity implements Capacity {
     return fullServer === undefined ? undefined : voterMemoryFullReply(fullServer);
   }
 
+  /**
+   * The shortage of which scripts are told. Scripts are accepted even without free space, because
+   * most of them only release something.
+   */
   get shortage(): Shortage {
     const { disk, data, memory, voters } = this.#options;
     if (disk.isLow || memory.isExhausted || voters.fullServer !== undefined) {
@@ -115,11 +99,13 @@ class ReplicaCapacity implements Capacity {
     return length > defaultRequestLimits.commandBytesMax ? stringTooLong : undefined;
   }
 
+  /** Set while only an importer may write, and after a failback. */
   get importRefusal(): ErrorReply | undefined {
     const state = this.#options.machine?.importState;
     return state && importRefusal(state);
   }
 
+  /** Some slots are served by no group just now: writes that concern all keys have to wait. */
   get isHandingOver(): boolean {
     return this.#options.handingOver?.() === 'briefly';
   }

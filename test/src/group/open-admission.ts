@@ -1,7 +1,7 @@
 // Admission for a group whose members know every command.
 
 import { Admission, type AdmissionOptions } from '../../../src/group/admission.js';
-import { type CapacityOptions, capacityOf } from '../../../src/group/capacity/capacity.js';
+import { Capacity, type CapacityOptions } from '../../../src/group/capacity/capacity.js';
 
 export function admissionTo(
   log: AdmissionOptions['log'],
@@ -16,7 +16,7 @@ export function admissionTo(
       isInUse: () => true,
       refusalOfScripts,
     },
-    capacity: capacityOf({
+    capacity: new Capacity({
       disk: { isLow: false },
       data: { isFull: false },
       memory: { isExhausted: false },

@@ -28,11 +28,7 @@ import type { KeyWatch } from '../../../../src/frontend/subscriptions/key-watch.
 import { Subscriptions } from '../../../../src/frontend/subscriptions/subscriptions.js';
 import { Admission, type AdmissionOptions } from '../../../../src/group/admission.js';
 import { KeyWaiters } from '../../../../src/group/blocking/key-waiters.js';
-import {
-  type Capacity,
-  capacityOf,
-  type HandingOver,
-} from '../../../../src/group/capacity/capacity.js';
+import { Capacity, type HandingOver } from '../../../../src/group/capacity/capacity.js';
 import { reportSlow, reportTime } from '../../../../src/group/command-times.js';
 import { ConfirmedReads } from '../../../../src/group/confirmed-reads.js';
 import { LinkPort } from '../../../../src/group/sessions/link-port.js';
@@ -180,7 +176,7 @@ class ScriptedReplica {
       refusalOfScripts: () => this.refusalOfScripts,
       isInUse: (version) => version <= machine.applyVersion,
     };
-    this.#capacity = capacityOf({
+    this.#capacity = new Capacity({
       disk: this.disk,
       data: this.data,
       memory: { isExhausted: false },

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { findCommand, shortages } from '../../../../sqlite-sm/index.js';
-import { capacityOf, type HandingOver } from '../../../../src/group/capacity/capacity.js';
+import { Capacity, type HandingOver } from '../../../../src/group/capacity/capacity.js';
 
 const MiB = 1024 * 1024;
 
@@ -14,7 +14,7 @@ describe('Capacity', () => {
   const voters: { fullServer: number | undefined } = { fullServer: undefined };
   let handingOver: HandingOver = 'no';
   const lengthOf = (): number => 60 * MiB;
-  const capacity = capacityOf({
+  const capacity = new Capacity({
     disk,
     data,
     memory,
