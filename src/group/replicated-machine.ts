@@ -49,6 +49,32 @@ interface ReplyReceiver {
   onReply(context: CommandContext, reply: Reply): void;
 }
 
+export interface ReplicatedMachineOptions {
+  readonly machine: SqliteStateMachine;
+  /**
+   * The commands that were applied last are answered, if clients wait for them. `source`: the
+   * last one, if a client waits for it.
+   */
+  readonly onAnswered?: (source: PendingCommand | undefined) => void;
+  /** The state was replaced by a snapshot. */
+  readonly onReplaced?: () => void;
+  /** A command that was answered OK when it was committed had another result. */
+  readonly onBrokenPromise: (pending: PendingCommand, reply: Reply) => void;
+  /** The state is not what was written: this replica cannot continue. */
+  readonly onFatal: (error: Error) => void;
+  readonly guard?: Guard;
+  /** Resolves with an error if the snapshot that was written must not be published. */
+  readonly checkSnapshot?: (directory: string) => Promise<Error | undefined>;
+  /** The state is lost until a snapshot from the leader reaches this index. */
+  readonly awaitedIndex?: number | undefined;
+  /** All keys of an installed snapshot are loaded. */
+  readonly onInstalled?: () => void;
+  readonly timers: Pick<Timers, 'atTurnEnd'>;
+  readonly times: ExecutionTimes;
+  readonly slotLoad?: SlotLoad;
+  readonly nowMicroseconds: () => number;
+}
+
 const noBytes = Buffer.alloc(0);
 const sliceMicroseconds = 4000;
 /**
@@ -58,16 +84,11 @@ const unseenStepsMax = 10_000;
 const recordSteps = 100;
 
 export class ReplicatedMachine implements StateMachine {
+  readonly #options: ReplicatedMachineOptions;
   readonly #machine: SqliteStateMachine;
   readonly #onAnswered: ((source: PendingCommand | undefined) => void) | undefined;
-  readonly #onReplaced: (() => void) | undefined;
-  readonly #onBrokenPromise: (pending: PendingCommand, reply: Reply) => void;
-  readonly #onFatal: (error: Error) => void;
   readonly #guard: Guard | undefined;
-  readonly #checkSnapshot: ((directory: string) => Promise<Error | undefined>) | undefined;
-  readonly #onInstalled: (() => void) | undefined;
   readonly #awaitedIndex: number;
-  readonly #timers: Pick<Timers, 'atTurnEnd'>;
   readonly #prefetch: EntryPrefetch;
   #log: AppliedLog | undefined;
   #replies: ReplyReceiver | undefined;
@@ -94,41 +115,12 @@ export class ReplicatedMachine implements StateMachine {
   #soughtPosition = 0;
   #soughtOffset = 0;
 
-  constructor(options: {
-    readonly machine: SqliteStateMachine;
-    /**
-     * The commands that were applied last are answered, if clients wait for them. `source`: the
-     * last one, if a client waits for it.
-     */
-    readonly onAnswered?: (source: PendingCommand | undefined) => void;
-    /** The state was replaced by a snapshot. */
-    readonly onReplaced?: () => void;
-    /** A command that was answered OK when it was committed had another result. */
-    readonly onBrokenPromise: (pending: PendingCommand, reply: Reply) => void;
-    /** The state is not what was written: this replica cannot continue. */
-    readonly onFatal: (error: Error) => void;
-    readonly guard?: Guard;
-    /** Resolves with an error if the snapshot that was written must not be published. */
-    readonly checkSnapshot?: (directory: string) => Promise<Error | undefined>;
-    /** The state is lost until a snapshot from the leader reaches this index. */
-    readonly awaitedIndex?: number | undefined;
-    /** All keys of an installed snapshot are loaded. */
-    readonly onInstalled?: () => void;
-    readonly timers: Pick<Timers, 'atTurnEnd'>;
-    readonly times: ExecutionTimes;
-    readonly slotLoad?: SlotLoad;
-    readonly nowMicroseconds: () => number;
-  }) {
+  constructor(options: ReplicatedMachineOptions) {
+    this.#options = options;
     this.#machine = options.machine;
     this.#onAnswered = options.onAnswered;
-    this.#onReplaced = options.onReplaced;
-    this.#onBrokenPromise = options.onBrokenPromise;
-    this.#onFatal = options.onFatal;
     this.#guard = options.guard;
-    this.#checkSnapshot = options.checkSnapshot;
-    this.#onInstalled = options.onInstalled;
     this.#awaitedIndex = options.awaitedIndex ?? 0;
-    this.#timers = options.timers;
     this.#times = options.times;
     this.#slotLoad = options.slotLoad;
     this.#nowMicroseconds = options.nowMicroseconds;
@@ -193,7 +185,7 @@ export class ReplicatedMachine implements StateMachine {
 
   /** Not at once, because the write-back may have ended with a failure or a received snapshot. */
   readonly #onSaved = (): void => {
-    this.#timers.atTurnEnd(() => this.#log!.resumeApplying());
+    this.#options.timers.atTurnEnd(() => this.#log!.resumeApplying());
   };
 
   apply(entry: CommittedEntry, contexts: readonly unknown[] | undefined): void {
@@ -229,7 +221,7 @@ export class ReplicatedMachine implements StateMachine {
     if (!isDone) {
       this.#spentMicroseconds += this.#nowMicroseconds() - this.#startedAt;
       this.#guard?.onPause();
-      this.#timers.atTurnEnd(() => this.#goOn());
+      this.#options.timers.atTurnEnd(() => this.#goOn());
     }
     if (this.#contexts.length === 0) this.#onAnswered?.(undefined);
     if (!isDone) return;
@@ -281,20 +273,21 @@ export class ReplicatedMachine implements StateMachine {
     directory: string,
     done: (error: Error | undefined, written: WrittenSnapshot | undefined) => void,
   ): void {
+    const { checkSnapshot, onFatal } = this.#options;
     this.#machine.writeSnapshot(directory, (error, written) => {
-      if (error === undefined && this.#checkSnapshot !== undefined) {
-        void this.#checkSnapshot(directory).then((bad) => done(bad, bad ? undefined : written));
+      if (error === undefined && checkSnapshot !== undefined) {
+        void checkSnapshot(directory).then((bad) => done(bad, bad ? undefined : written));
       } else if (!(error instanceof FatalMachineError)) done(error, written);
       // After a failure it throws at every call.
-      else if (!this.#hasFailed) this.#onFatal(error);
+      else if (!this.#hasFailed) onFatal(error);
     });
   }
 
   readSnapshot(directory: string, done: (error: Error | undefined) => void): void {
     this.#machine.readSnapshot(directory, (error) => {
       if (error === undefined) this.#guard?.onApplied(this.appliedIndex);
-      this.#onReplaced?.();
-      if (error === undefined && !this.awaitsSnapshot) this.#onInstalled?.();
+      this.#options.onReplaced?.();
+      if (error === undefined && !this.awaitsSnapshot) this.#options.onInstalled?.();
       done(error);
     });
   }
@@ -319,7 +312,7 @@ export class ReplicatedMachine implements StateMachine {
       chargeRecord(this.#slotLoad!, this.#payload, this.#offsetOf(position), sample);
     }
     if (context.isSettled) {
-      if (reply !== okReply) this.#onBrokenPromise(context, reply);
+      if (reply !== okReply) this.#options.onBrokenPromise(context, reply);
       return;
     }
     if (context.isWrite) context.connection.session.lastWriteIndex = this.#index;
