@@ -53,13 +53,18 @@ export class Placement {
   }
 
   /** Steps that build a replica elsewhere. Undefined: no server can take it. */
-  replace(
+  replace(group: number, replica: PlacedReplica, newReplicaId: string): MetadataStep[] | undefined {
+    const [target] = this.fewest(group, 1);
+    return target === undefined ? undefined : this.move(group, replica, target, newReplicaId);
+  }
+
+  /** As `replace`, on this server. */
+  move(
     group: number,
     { replicaId, role }: PlacedReplica,
+    target: number,
     newReplicaId: string,
   ): MetadataStep[] | undefined {
-    const [target] = this.fewest(group, 1);
-    if (target === undefined) return undefined;
     const successor = this.add(group, target, { replicaId: newReplicaId, role, isFounder: false });
     if (successor === undefined) return undefined;
     return [

@@ -222,8 +222,9 @@ class RequestPlanner {
         return isDrained ? this.#empty(serverNumber, step) : [step];
       }
       case 'rebalance':
-        return evenMoves(this.#servers, this.#state.map.groups).flatMap(({ item, target }) =>
-          this.#move(item.group, item.replica, target),
+        return evenMoves(this.#servers, this.#state.map.groups).flatMap(
+          ({ item, target }) =>
+            this.#placement.move(item.group, item.replica, target, this.#newReplicaId()) ?? [],
         );
       case 'moveSlots':
         return this.#moveSlots(request);
@@ -340,18 +341,7 @@ class RequestPlanner {
     if (this.#placement.has(to, group)) {
       return `server ${to} has a replica of group ${group} already`;
     }
-    const steps = this.#move(group, replica, to);
-    return steps.length > 0 ? steps : this.#whyNoSpace(to);
-  }
-
-  /** Returns no steps when no server can take the replica. */
-  #move(group: number, { replicaId, role }: PlacedReplica, to: number) {
-    const successor = this.#place(group, to, role === 'learner' ? 'learner' : 'voter', false);
-    if (successor === undefined) return [];
-    return [
-      { kind: 'place', group, replica: successor } as const,
-      { kind: 'leave', group, replicaId } as const,
-    ];
+    return this.#placement.move(group, replica, to, this.#newReplicaId()) ?? this.#whyNoSpace(to);
   }
 
   /** Moves the replicas of a server to others. `last`: the step after that. */

@@ -149,12 +149,11 @@ function replicaSteps(
       groups.push({ group, slots: [], replicas });
       continue;
     }
-    for (const { serverNumber, replicaId, role } of wanted) {
-      if (role === 'leaving' || placement.has(serverNumber, group)) continue;
-      const successor = { replicaId: newReplicaId(), role, isFounder: false };
-      const replica = placement.add(group, serverNumber, successor);
-      if (replica === undefined) return noPorts;
-      moves.push({ kind: 'place', group, replica }, { kind: 'leave', group, replicaId });
+    for (const replica of wanted) {
+      if (replica.role === 'leaving' || placement.has(replica.serverNumber, group)) continue;
+      const steps = placement.move(group, replica, replica.serverNumber, newReplicaId());
+      if (steps === undefined) return noPorts;
+      moves.push(...steps);
     }
   }
   return groups.length === 0 ? moves : [{ kind: 'addGroups', groups }, ...moves];
