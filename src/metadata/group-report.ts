@@ -238,8 +238,3 @@ function confirmGone(
     done(isGone ? undefined : 'it may still be a member');
   });
 }
-
-/** Whether two reports say the same. */
-export function isSameReport(a: GroupReport, b: GroupReport): boolean {
-  return JSON.stringify(a) === JSON.stringify(b);
-}

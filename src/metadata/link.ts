@@ -19,13 +19,7 @@ import {
   lostMajorityAdvice,
 } from '../cluster/index.js';
 import { Channel } from './channel.js';
-import {
-  type GroupReport,
-  type GroupStep,
-  type GroupStepDone,
-  isSameReport,
-  type SlotStep,
-} from './group-report.js';
+import type { GroupReport, GroupStep, GroupStepDone, SlotStep } from './group-report.js';
 import type { HeldReplica } from './held-replicas.js';
 import type { MetadataStanding } from './hub.js';
 import { metadataVersion } from './least-version.js';
@@ -364,10 +358,9 @@ export class MetadataLink {
     if (channel === undefined) return;
     const reports = this.#options.reports();
     const now = new Map(reports.map((report) => [report.group, report]));
-    const changed = reports.filter((report) => {
-      const known = this.#reported.get(report.group);
-      return known === undefined || !isSameReport(known, report);
-    });
+    const changed = reports.filter(
+      (report) => JSON.stringify(report) !== JSON.stringify(this.#reported.get(report.group)),
+    );
     const ended = [...this.#reported.keys()].filter((group) => !now.has(group));
     this.#reported = now;
     const held = this.#options.held?.() ?? [];
