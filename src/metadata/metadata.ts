@@ -11,7 +11,6 @@ import { join } from 'node:path';
 import {
   type Connection,
   type Files,
-  type Network,
   openRaft,
   type Raft,
   type RaftEffects,
@@ -273,7 +272,7 @@ export class Metadata {
       balancesLeaders: this.#config.balancesLeaders ?? (() => true),
       onInfo: (fields, text) => log.info(fields, text),
     });
-    this.#link = this.#openLink(network);
+    this.#link = this.#openLink();
     this.#onStanding();
   }
 
@@ -291,7 +290,7 @@ export class Metadata {
     else connection.destroy();
   }
 
-  #openLink(network: Network): MetadataLink {
+  #openLink(): MetadataLink {
     const { self, version } = this.#config;
     const { timers, clock, chance } = this.#effects;
     return new MetadataLink({
@@ -301,7 +300,7 @@ export class Metadata {
       timers,
       clock,
       random: () => chance.random(),
-      dial: this.#dial(mapTopic, network),
+      dial: this.#dial(mapTopic),
       peers: () => this.#map.servers.map(metadataMember),
       map: () => this.#map,
       onMap: (map) => this.#onMap(map),
@@ -311,10 +310,10 @@ export class Metadata {
     });
   }
 
-  #dial(topic: number, network = this.#effects.network): ReturnType<typeof dialMetadata> {
+  #dial(topic: number): ReturnType<typeof dialMetadata> {
     const { clusterId, self, secret } = this.#config;
     const caller = { clusterId, replicaId: self.directoryReplicaId, secret };
-    return dialMetadata(caller, { ...this.#effects, network }, topic);
+    return dialMetadata(caller, this.#effects, topic);
   }
 
   #onMap(map: ClusterMap): void {
