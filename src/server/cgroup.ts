@@ -3,6 +3,7 @@
 
 import fs from 'node:fs';
 import { join } from 'node:path';
+import { unlessHidden } from '../disk/index.js';
 
 /**
  * The lowest memory limit that the kernel enforces; infinite without one. `reportedBytes` is
@@ -53,9 +54,5 @@ function groupDirectories(root: string, controller: string): string[] {
 }
 
 function readText(path: string): string {
-  try {
-    return fs.readFileSync(path, 'utf8');
-  } catch {
-    return '';
-  }
+  return unlessHidden(() => fs.readFileSync(path, 'utf8')) ?? '';
 }

@@ -22,8 +22,8 @@ import {
   type ServerRecord,
 } from '../cluster/index.js';
 import {
+  hasServer,
   type Identity,
-  identityPath,
   joinedIdentity,
   readIdentity,
   writeIdentity,
@@ -80,7 +80,7 @@ export async function joinCluster(
   log: JoinLog,
   ask: AskToJoin,
 ): Promise<Identity> {
-  const isNew = !fs.existsSync(identityPath(options.dir));
+  const isNew = !hasServer(options.dir);
   if (isNew) assertUnused(options.dir);
   if (!isNew || options.joinWait === 'no') return tryToJoin(options, log, ask);
   // A wrong option is not worth waiting for.
@@ -104,8 +104,7 @@ function hintFor({ cause }: NotJoinedError): string {
 async function tryToJoin(options: JoinOptions, log: JoinLog, ask: AskToJoin): Promise<Identity> {
   const { dir } = options;
   // Read after the answer, because `holt cluster init` may write it meanwhile.
-  const readKnown = (): Identity | undefined =>
-    fs.existsSync(identityPath(dir)) ? readIdentity(dir) : undefined;
+  const readKnown = (): Identity | undefined => (hasServer(dir) ? readIdentity(dir) : undefined);
   let member: Introduction;
   try {
     // A server that has joined can start without an answer, which is not worth the password. One
@@ -266,7 +265,7 @@ export function founderAddress(options: OwnOptions): ServerAddress {
   const names = fs.existsSync(dir) ? fs.readdirSync(dir) : [];
   const refusal = (reason: string): DirectoryError =>
     new DirectoryError(`Cannot make a new cluster: "${dir}" ${reason}`);
-  if (fs.existsSync(identityPath(dir))) throw refusal('has a server already');
+  if (hasServer(dir)) throw refusal('has a server already');
   if (names.includes(idsName)) {
     throw refusal(
       "belongs to a server that has found a cluster. The server's log says why it waits",

@@ -27,8 +27,8 @@ import { assertFounders, expectedGroups } from '../config/index.js';
 import {
   firstMap,
   groupDirectory,
+  hasServer,
   type Identity,
-  identityPath,
   portsOf,
   readIdentity,
   serverOf,
@@ -126,7 +126,7 @@ export class Server {
     const isJoining = options.join !== '';
     // Read before the lock is taken, which is a file in the directory, so that a wrong directory
     // gets its own message.
-    const isNew = isJoining && !fs.existsSync(identityPath(directory));
+    const isNew = isJoining && !hasServer(directory);
     const firstCount = expectedGroups(options);
     const replicaCount = isNew ? firstCount : readIdentity(directory).replicas.length;
     // Each worker thread takes a share of the pool, even before it has a replica.

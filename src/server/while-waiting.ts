@@ -1,8 +1,7 @@
 // Keeps the HTTP port open while a new server waits for its cluster. Otherwise an orchestrator
 // would take it for dead, and start it again and again.
 
-import fs from 'node:fs';
-import { type Identity, identityPath } from '../datadir/index.js';
+import { hasServer, type Identity } from '../datadir/index.js';
 import type { ServerCertificates } from '../frontend/index.js';
 import type { Logger } from '../group/index.js';
 import { Monitor } from '../monitoring/index.js';
@@ -15,7 +14,7 @@ export async function aliveWhileWaiting(
   log: Logger,
   join: () => Promise<Identity>,
 ): Promise<Identity> {
-  const isJoinSlow = options.joinWait === 'yes' && !fs.existsSync(identityPath(options.dir));
+  const isJoinSlow = options.joinWait === 'yes' && !hasServer(options.dir);
   if (options.founders === '' && !isJoinSlow) return join();
   const monitor = new Monitor({ settings: () => options, ownNames: [], certificates, log });
   try {
