@@ -13,6 +13,7 @@ export { plainArguments } from './base/lazy-arguments.js';
 export { NameMap, NameSet } from './base/name-collections.js';
 export { idOfKey } from './base/named-key.js';
 export { PrefixTree } from './base/prefix-tree.js';
+export { countSlots } from './base/slot-ranges.js';
 export { stagedKeyPrefix } from './base/staged-keys.js';
 export { finish, type Work } from './base/work.js';
 export { feedArgs } from './feeds/commands.js';

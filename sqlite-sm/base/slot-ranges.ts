@@ -7,6 +7,11 @@ import { slotCount } from './slot.js';
 /** First and last slot, both included: 0 to `slotCount - 1`. */
 export type SlotRange = readonly [first: number, last: number];
 
+/** A slot counts once for each range that has it. */
+export function countSlots(ranges: readonly SlotRange[]): number {
+  return ranges.reduce((sum, [first, last]) => sum + last - first + 1, 0);
+}
+
 /** A byte for each slot: 1 when it is in one of the ranges. */
 export function slotsIn(ranges: readonly SlotRange[]): Buffer {
   const isIn = Buffer.alloc(slotCount);

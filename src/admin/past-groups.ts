@@ -3,6 +3,7 @@
 import fs from 'node:fs';
 import { join, resolve, sep } from 'node:path';
 import {
+  countSlots,
   rangesOf,
   readSnapshotCatalog,
   readSnapshotCommits,
@@ -256,7 +257,7 @@ export async function writeGroup(
 /** A slot that no group owns could never be written. Throws `DirectoryError`. */
 export function checkWhole(groups: readonly Pick<PastGroup, 'at'>[], bound: Bound): void {
   const slots = groups.flatMap(({ at }) => at.slots);
-  const counted = slots.reduce((sum, [first, last]) => sum + last - first + 1, 0);
+  const counted = countSlots(slots);
   const isOwned = slotsIn(slots);
   const owned = isOwned.reduce((sum, isIn) => sum + isIn, 0);
   if (counted === slotCount && owned === slotCount) return;

@@ -9,6 +9,7 @@ import { dirname, join, resolve } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { nodeFiles } from '../../raft/internal.js';
 import {
+  countSlots,
   type RdbFormat,
   type RecordCounts,
   rdbFormats,
@@ -285,7 +286,7 @@ function partOf(group: number, records: SnapshotRecords): Part {
 }
 
 function checkWhole(parts: readonly Part[]): void {
-  const lacked = slotsLackedBy(parts).reduce((sum, [first, last]) => sum + last - first + 1, 0);
+  const lacked = countSlots(slotsLackedBy(parts));
   if (lacked === 0) return;
   throw new DirectoryError(
     `Cannot export: the sources have ${slotCount - lacked} of ${slotCount} slots. ` +

@@ -2,7 +2,7 @@
 // Who wants one makes up its name, and gives it to a replica of each group
 // (../group/two-phase-commit/cuts.ts).
 
-import { type SlotRange, slotsIn } from '../../sqlite-sm/internal.js';
+import { countSlots, type SlotRange, slotsIn } from '../../sqlite-sm/internal.js';
 
 /** `id`: 32 random hexadecimal digits. */
 export function cutName(id: string, groupCount: number): string {
@@ -32,6 +32,6 @@ export const cutsMax = 3;
  */
 export function haveCommonSlots(owned: readonly (readonly SlotRange[])[]): boolean {
   const ranges = owned.flat();
-  const counted = ranges.reduce((sum, [first, last]) => sum + last - first + 1, 0);
+  const counted = countSlots(ranges);
   return counted > slotsIn(ranges).reduce((sum, isIn) => sum + isIn, 0);
 }

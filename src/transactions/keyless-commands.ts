@@ -6,6 +6,7 @@
 
 import { type ErrorReply, errorReply, type Reply } from '../../resp/internal.js';
 import {
+  countSlots,
   type DecodedCommand,
   isRefusedOnCopies,
   type SlotRange,
@@ -49,7 +50,7 @@ export function keylessPiecesOf(call: Call, view: ClusterView): KeylessPieces {
     return first === undefined ? [] : [{ group, slot: first[0] }];
   });
   const ranges = owners.flatMap(({ group }) => view.slotsOf(group));
-  if (ranges.reduce((sum, [first, last]) => sum + last - first + 1, 0) < slotCount) {
+  if (countSlots(ranges) < slotCount) {
     return { each: [{ group: 0, args, locked: [] }], merge: () => null };
   }
   const { parts, merge } = spreadOverGroups(commandOf(call), args, owners);

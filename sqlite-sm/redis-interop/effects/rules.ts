@@ -4,6 +4,7 @@
 
 import type { Buffer } from 'node:buffer';
 import { singleShardSlot } from '../../base/slot.js';
+import { countSlots } from '../../base/slot-ranges.js';
 import type { TypeDefinition } from '../../types/definition.js';
 import { definitions } from '../../types/registry.js';
 import { type Applied, unchanged } from '../../types/shared/effects.js';
@@ -37,7 +38,7 @@ function barrier(log: EffectLog, { keyspace, name, db: selected, args }: Applied
     return;
   }
   const { ranges } = keyspace.ownedSlots;
-  const slotCount = ranges.reduce((sum, [first, last]) => sum + last - first + 1, 0);
+  const slotCount = countSlots(ranges);
   if (slotCount === 0) return;
   log.mark({ kind: 'barrier', slotCount });
   log.add(db, words);

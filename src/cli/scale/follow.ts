@@ -1,6 +1,7 @@
 // Waits until the cluster has carried out a change, and shows the progress.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { countSlots } from '../../../sqlite-sm/internal.js';
 import { AdminError } from '../../cluster/index.js';
 import type { ClusterStatus } from '../../metadata/index.js';
 import type { Diagnosis } from '../../monitoring/index.js';
@@ -69,7 +70,7 @@ function workText({ servers, groups, moves = [] }: ClusterStatus): string {
   const states = groups.flatMap(({ replicas }) => replicas.map(({ state }) => state));
   const ranges = moves.flatMap(({ slots }) => slots);
   const counts = {
-    'slots to move': ranges.reduce((sum, [first, last]) => sum + last - first + 1, 0),
+    'slots to move': countSlots(ranges),
     'replicas to add': states.filter((state) => state === 'starting' || state === 'joining').length,
     'replicas to remove': states.filter((state) => state === 'leaving').length,
     'servers to remove': servers.filter(({ state }) => state === 'leaving').length,

@@ -1,5 +1,6 @@
 // The cluster in a few numbers, as a server sees it.
 
+import { countSlots } from '../../../sqlite-sm/internal.js';
 import type { ClusterView } from '../../cluster/index.js';
 import type { ClusterCounts } from '../server-context.js';
 
@@ -7,7 +8,7 @@ export function clusterCounts(view: ClusterView): ClusterCounts {
   const { map, problems } = view;
   const counts = { replicas: 0, owners: 0, leaderless: 0, slots: 0, servedSlots: 0, epoch: 0 };
   for (const { group, slots, replicas } of map.groups) {
-    const slotCount = slots.reduce((sum, [first, last]) => sum + last - first + 1, 0);
+    const slotCount = countSlots(slots);
     const isLed = view.isLed(group);
     counts.replicas += replicas.length;
     counts.slots += slotCount;

@@ -9,6 +9,7 @@
 import type { Timers } from '../../../raft/internal.js';
 import { isErrorReply, type Reply } from '../../../resp/internal.js';
 import {
+  countSlots,
   type FeedStatistics,
   noScripts,
   type ScriptCounts,
@@ -138,7 +139,7 @@ export class GroupKeyspaces {
     const told = asked.map(({ group }) => this.#counted.get(group)?.slots);
     if (told.includes(undefined)) return true;
     const counted = told.flatMap((slots) => slots!);
-    const sum = counted.reduce((count, [first, last]) => count + last - first + 1, 0);
+    const sum = countSlots(counted);
     return sum === countOf(counted) && sum === countOf(groups.flatMap(({ slots }) => slots));
   }
 

@@ -15,7 +15,7 @@ import {
   type Reply,
   verbatim,
 } from '../../../resp/internal.js';
-import { arg, keySlot, slotCount } from '../../../sqlite-sm/internal.js';
+import { arg, countSlots, keySlot, slotCount } from '../../../sqlite-sm/internal.js';
 import { busPortOffset, type GroupMember, type Shard, shardId } from '../../cluster/index.js';
 import { auditOf } from '../audit.js';
 import { notMemberReply } from '../client-errors.js';
@@ -125,7 +125,7 @@ function nodeText(
 function clusterInfo({ replica, topology, shards }: ServerContext): Reply {
   const all = shards();
   const slotsOf = (some: readonly Shard[]): number =>
-    some.flatMap(({ slots }) => slots).reduce((sum, [first, last]) => sum + last - first + 1, 0);
+    countSlots(some.flatMap(({ slots }) => slots));
   const assigned = slotsOf(all);
   const ok = slotsOf(all.filter(({ isLed }) => isLed));
   const isUp = topology.isMember && topology.leader !== undefined && assigned === slotCount;

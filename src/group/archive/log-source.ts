@@ -4,7 +4,11 @@
 // them with their checksums, so a segment that is reused meanwhile does no harm.
 
 import type { Files, LogIndex, Storage, Term } from '../../../raft/internal.js';
-import type { QuickSample, SqliteStateMachine } from '../../../sqlite-sm/internal.js';
+import {
+  countSlots,
+  type QuickSample,
+  type SqliteStateMachine,
+} from '../../../sqlite-sm/internal.js';
 import type { HistoryEvent } from '../history/event-log.js';
 import type { ArchiveBacklog } from './backlog.js';
 
@@ -74,7 +78,7 @@ export class LogSource {
       last: { index, term, stamp },
       probed: this.#idOf(probeIndex),
       applyVersion: machine.applyVersion,
-      slotCount: machine.ownedSlots.reduce((sum, [first, last]) => sum + last - first + 1, 0),
+      slotCount: countSlots(machine.ownedSlots),
       events: events().filter((event) => event.index > knownIndex && event.index <= index),
       // Last, because later entries may be applied while it is awaited.
       sample: index > knownIndex ? await this.#sample() : undefined,

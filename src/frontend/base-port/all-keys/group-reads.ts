@@ -4,6 +4,7 @@ import type { Timers } from '../../../../raft/internal.js';
 import { isErrorReply, type Reply } from '../../../../resp/internal.js';
 import {
   type CoveredReply,
+  countSlots,
   readKind,
   type SlotRange,
   singleShardSlot,
@@ -38,10 +39,6 @@ interface GroupReply extends CoveredReply {
 /** The cheapest read whose reply has the coverage. */
 export const probe = [Buffer.from('dbsize')];
 const retryMs = 20;
-
-export function countSlots(ranges: readonly SlotRange[]): number {
-  return ranges.reduce((sum, [first, last]) => sum + last - first + 1, 0);
-}
 
 export class GroupReads {
   readonly view: ClusterView;

@@ -2,8 +2,14 @@
 // moving, are read from their new owner.
 
 import { type Reply, withoutBulks } from '../../../../resp/internal.js';
-import { keySlot, type SlotRange, slotCount, slotsIn } from '../../../../sqlite-sm/internal.js';
-import { countSlots, type GroupReads, probe } from './group-reads.js';
+import {
+  countSlots,
+  keySlot,
+  type SlotRange,
+  slotCount,
+  slotsIn,
+} from '../../../../sqlite-sm/internal.js';
+import { type GroupReads, probe } from './group-reads.js';
 
 export function listKeys(reads: GroupReads, args: readonly Buffer[]): void {
   const lists: Reply[] = [];
