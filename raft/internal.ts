@@ -9,6 +9,7 @@ export {
   verificationError,
 } from './effects/nodejs-internals.js';
 export { isThreadSaturated } from './effects/nodejs-saturation.js';
+export { sleep } from './effects/sleep.js';
 export { type Entry, entryRowBytes, readEntryRow, writeEntryRow } from './entry.js';
 export { rejoinAdvice } from './errors.js';
 export {

@@ -2,7 +2,7 @@
 
 import fs from 'node:fs';
 import { join } from 'node:path';
-import type { Connection, Snapshot, Timers } from '../../raft/internal.js';
+import { type Connection, type Snapshot, sleep, type Timers } from '../../raft/internal.js';
 import { sizeOfCut } from '../cluster/index.js';
 import { type Frame, FrameError, FrameReader, numberedFrames } from '../link/index.js';
 import {
@@ -142,7 +142,7 @@ export class SnapshotPort {
   async #confirm(offer: SnapshotOffer): Promise<void> {
     for (let count = 0; count < confirmationsMax && !this.#isClosed; count += 1) {
       if (await offer.confirmState()) return;
-      await new Promise<void>((done) => this.#options.timers.after(confirmationPauseMs, done));
+      await sleep(this.#options.timers, confirmationPauseMs);
     }
     throw new Error('the replica is behind, or its group has no leader');
   }

@@ -1,7 +1,7 @@
 // Gets a snapshot of each group, for an export or a Redis replica.
 
 import { randomBytes } from 'node:crypto';
-import type { Connection, Timers } from '../../raft/internal.js';
+import { type Connection, sleep, type Timers } from '../../raft/internal.js';
 import { type RecordOptions, slotsIn } from '../../sqlite-sm/internal.js';
 import {
   type ClusterView,
@@ -182,7 +182,7 @@ export class Gathering {
   }
 
   async #pause(): Promise<void> {
-    await new Promise<void>((resolve) => this.#server.timers.after(pauseMs, resolve));
+    await sleep(this.#server.timers, pauseMs);
     this.#checkOpen();
   }
 

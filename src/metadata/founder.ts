@@ -1,7 +1,7 @@
 // An empty server on its way into a cluster: asks the others, and takes the steps of `founding.ts`.
 
 import { join } from 'node:path';
-import { type RaftEffects, readText, replaceText } from '../../raft/internal.js';
+import { type RaftEffects, readText, replaceText, sleep } from '../../raft/internal.js';
 import type { FoundingPlan, Introduction, ServerAddress } from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
 import {
@@ -81,7 +81,7 @@ export class Founder {
       if (reason === undefined) return;
       if (reason !== told) onWaiting(reason);
       told = reason;
-      await new Promise<void>((resolve) => effects.timers.after(this.#pauseMs(), resolve));
+      await sleep(effects.timers, this.#pauseMs());
     }
   }
 

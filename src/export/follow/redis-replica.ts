@@ -3,6 +3,7 @@
 //   snapshot ─▶ loading ──first ACK──▶ online ◀─▶ disconnected ──a minute──▶ dropped
 
 import { randomBytes } from 'node:crypto';
+import { sleep } from '../../../raft/internal.js';
 import { encodeReply } from '../../../resp/internal.js';
 import type { FollowerAbilities } from '../../../sqlite-sm/internal.js';
 import type { ExportsOptions } from '../gathering.js';
@@ -96,7 +97,7 @@ export class RedisReplica {
 
   /** Rejects with a sentence. */
   async sendSnapshot(write: WriteChunk, delayMs: number): Promise<ExportSummary> {
-    await new Promise<void>((resolve) => this.#server.timers.after(delayMs, resolve));
+    await sleep(this.#server.timers, delayMs);
     let isFirst = true;
     const summary = await this.#history.begin((chunk) => {
       if (isFirst) this.#log('info', 'a Redis replica gets a snapshot');

@@ -7,6 +7,7 @@ import {
   nodeClock,
   nodeTimers,
   SharedPace,
+  sleep,
 } from '../../../raft/internal.js';
 import {
   type Announce,
@@ -187,7 +188,7 @@ export class ClusterProxy {
     this.#frontend.clients.endAll();
     const deadline = nodeClock.monotonicMs() + this.#settings.values.electionHoldMs;
     while (this.#frontend.connected.size > 0 && nodeClock.monotonicMs() < deadline) {
-      await new Promise<void>((resolve) => nodeTimers.after(stopPollMs, resolve));
+      await sleep(nodeTimers, stopPollMs);
     }
     this.#close();
   }

@@ -8,7 +8,7 @@
 //           ▲                      │               └─▶ none: clients are sent away
 //           └──────────────────────┘
 
-import type { ReplicaId, Timers } from '../../../raft/internal.js';
+import { type ReplicaId, sleep, type Timers } from '../../../raft/internal.js';
 import type { ClusterView, ServerRecord } from '../../cluster/index.js';
 import type { ServerOptions } from '../../options/index.js';
 import { type SentinelServer, type SentinelView, switchMasterChannel } from '../sentinel-view.js';
@@ -151,7 +151,7 @@ export class Sentinel implements SentinelView {
     if (this.#cancelTicks === undefined || !leaders.resign()) return;
     for (let ms = 0; ms < settings.electionTimeoutMs; ms += handOverPollMs) {
       if ((this.#leader?.serverNumber ?? serverNumber) !== serverNumber) break;
-      await new Promise<void>((resolve) => timers.after(handOverPollMs, resolve));
+      await sleep(timers, handOverPollMs);
     }
     this.#tellChanges();
   }

@@ -1,6 +1,6 @@
 // A replica's part of the slot usage: its load, and at the leader the size of each slot.
 
-import type { RaftNode, Timers } from '../../../raft/internal.js';
+import { type RaftNode, sleep, type Timers } from '../../../raft/internal.js';
 import { type SqliteStateMachine, slotCount, slotsIn } from '../../../sqlite-sm/internal.js';
 import type { ReplicaSlots, SparseCounts } from '../../cluster/index.js';
 import { byMetric, type SlotLoad } from '../../statistics/index.js';
@@ -69,8 +69,4 @@ function sparse(counts: Float64Array, isWanted?: Uint8Array): SparseCounts {
     if (count > 0 && isWanted?.[slot] !== 0) pairs.push(slot, count);
   }
   return pairs;
-}
-
-function sleep(timers: SlotSources['timers'], ms: number): Promise<void> {
-  return new Promise((resolve) => timers.after(ms, resolve));
 }

@@ -1,6 +1,6 @@
 // A replica, which need not lead, takes its snapshot as part of a cut (cuts.ts).
 
-import type { Snapshot, Timers } from '../../../raft/internal.js';
+import { type Snapshot, sleep, type Timers } from '../../../raft/internal.js';
 import type { Reply } from '../../../resp/internal.js';
 import type { SqliteStateMachine } from '../../../sqlite-sm/internal.js';
 import { type ClusterView, coordinatorOf, noCut } from '../../cluster/index.js';
@@ -78,7 +78,7 @@ export class CutMember {
         }
         untilMs = monotonicMs() + gatheringMsMax;
       }
-      await this.#sleep();
+      await sleep(this.#options.timers, pollMs);
     }
     throw new Error(`${noCut}: the crossing group has no leader`);
   }
@@ -103,11 +103,7 @@ export class CutMember {
       isOver = true;
     };
     taking.then(end, end);
-    while (!isOver && !machine.isSnapshotFixed) await this.#sleep();
+    while (!isOver && !machine.isSnapshotFixed) await sleep(this.#options.timers, pollMs);
     return machine.appliedIndex;
-  }
-
-  #sleep(): Promise<void> {
-    return new Promise((resolve) => this.#options.timers.after(pollMs, resolve));
   }
 }

@@ -4,7 +4,7 @@
 // that it took at the last question, and takes new ones. If it has none that are recent, it says so
 // and is asked again. Other ports, and servers of earlier releases, give an empty answer.
 
-import type { Timers } from '../../../raft/internal.js';
+import { sleep, type Timers } from '../../../raft/internal.js';
 import type { Reply } from '../../../resp/internal.js';
 import type { ExchangeMember, MessageExchange } from '../../pubsub/index.js';
 import type { Vitals } from '../vitals.js';
@@ -63,7 +63,7 @@ export class VitalsExchange {
   async #askOthers(): Promise<Told[]> {
     const first = await this.#ask();
     if (first.every(({ vitals, failure }) => (vitals ?? failure) !== undefined)) return first;
-    await new Promise<void>((resolve) => this.#sources.timers.after(askAgainMs, resolve));
+    await sleep(this.#sources.timers, askAgainMs);
     return this.#ask();
   }
 

@@ -1,6 +1,6 @@
 // The facts that server commands use, at a replica.
 
-import { nodeClock, nodeTimers } from '../../../raft/internal.js';
+import { nodeClock, nodeTimers, sleep } from '../../../raft/internal.js';
 import { sumOverFeeds } from '../../../sqlite-sm/internal.js';
 import { allMembers, ask, groupMemberOf } from '../../cluster/index.js';
 import { MemberAdministration, type ServerContext } from '../../frontend/index.js';
@@ -113,7 +113,7 @@ function memberAdministration({ config, node, group }: ReplicaParts): MemberAdmi
     log: node,
     topology: group.topology,
     monotonicMs: () => nodeClock.monotonicMs(),
-    sleep: (ms) => new Promise((resolve) => nodeTimers.after(ms, resolve)),
+    sleep: (ms) => sleep(nodeTimers, ms),
     electionTimeoutMs,
     electionHoldMs,
   });

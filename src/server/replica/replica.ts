@@ -7,6 +7,7 @@ import {
   nodeFiles,
   nodeTimers,
   type ReplicaId,
+  sleep,
 } from '../../../raft/internal.js';
 import type { SnapshotOffer } from '../../backups/index.js';
 import type {
@@ -172,7 +173,7 @@ export class Replica {
     const deadline = nodeClock.monotonicMs() + config.raft.electionTimeoutMilliseconds;
     while (topology.leader === topology.self || topology.leader === undefined) {
       if (nodeClock.monotonicMs() >= deadline) return;
-      await new Promise<void>((resolve) => nodeTimers.after(handOverPollMs, resolve));
+      await sleep(nodeTimers, handOverPollMs);
     }
   }
 

@@ -1,5 +1,6 @@
 // Makes the reports about the whole cluster: slot usage, sharding risks and history.
 
+import { sleep } from '../../../raft/internal.js';
 import type {
   ClusterReport,
   ClusterView,
@@ -52,7 +53,7 @@ export class ClusterReports {
       const hasGaps = 'unknownGroups' in report && report.unknownGroups.length > 0;
       const mayPass = isQuick && hasGaps && report.unknownServers.length === 0;
       if (!mayPass || tries === triesMax) return report;
-      await new Promise<void>((resolve) => this.#options.timers.after(retryMs, resolve));
+      await sleep(this.#options.timers, retryMs);
     }
   }
 

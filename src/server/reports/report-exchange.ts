@@ -4,7 +4,7 @@
 // starts the work, and the asker repeats it until it has the result. Servers of earlier releases
 // give an empty answer.
 
-import type { Timers } from '../../../raft/internal.js';
+import { sleep, type Timers } from '../../../raft/internal.js';
 import type { Reply } from '../../../resp/internal.js';
 import { type ReplicaReport, type ReportRequest, reportMsMax } from '../../cluster/index.js';
 import type { ExchangeMember, MessageExchange } from '../../pubsub/index.js';
@@ -84,7 +84,7 @@ export class ReportExchange {
         }
       }
       if (waiting.size === 0) return results;
-      await new Promise<void>((resolve) => timers.after(pauseMs, resolve));
+      await sleep(timers, pauseMs);
     }
   }
 
