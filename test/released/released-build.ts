@@ -47,6 +47,8 @@ const commits = {
   '0.20.2': '51bdd72685ed4b0159b2a653ee470070d1bd4832',
   /** Apply version 20. */
   '0.21.0': 'ef3bdf1f65d6848c44799c7301efa12b545fc210',
+  /** Apply version 20. */
+  '0.21.1': 'b3ba75114612bf5d62346f456e6b7d5f6f629fa7',
 };
 
 type Release = keyof typeof commits;
@@ -64,6 +66,7 @@ const bundledWithTypes: readonly Release[] = [
   '0.20.1',
   '0.20.2',
   '0.21.0',
+  '0.21.1',
 ];
 const folders = ['lua', 'resp', 'raft', 'sqlite-sm', 'src', 'scripts'];
 const root = resolve(import.meta.dirname, '../../..');
