@@ -32,7 +32,7 @@ import { Outbox } from './outbox.js';
 import { Patience } from './patience.js';
 import type { Progress } from './progress.js';
 import { electionResult } from './quorum.js';
-import type { ConfirmedRound } from './read-index.js';
+import type { ConfirmedRound, TermReport } from './read-index.js';
 import type {
   Append,
   Configuration,
@@ -214,6 +214,11 @@ export class RaftCore {
    */
   get leaseReadIndex(): LogIndex | undefined {
     return this.#role.kind === 'leader' ? this.#role.leaseReadIndex : undefined;
+  }
+
+  /** As leader: the index that a read needs, if the report confirms the leadership. */
+  reportedReadIndex(report: TermReport): LogIndex | undefined {
+    return this.#role.kind === 'leader' ? this.#role.reportedReadIndex(report) : undefined;
   }
 
   /**

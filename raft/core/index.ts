@@ -9,5 +9,5 @@ export type { AppendedEntries } from './local-log.js';
 export { LogTerms } from './log-terms.js';
 export { Progress } from './progress.js';
 export { majority } from './quorum.js';
-export type { ConfirmedRound } from './read-index.js';
+export type { ConfirmedRound, TermReport } from './read-index.js';
 export type * from './types.js';

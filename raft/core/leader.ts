@@ -15,8 +15,8 @@ import { FollowerRequests } from './follower-reads.js';
 import type { LocalLog } from './local-log.js';
 import type { CoreOptions } from './options.js';
 import { Progress } from './progress.js';
-import { majorityValue } from './quorum.js';
-import { type ConfirmedRound, ReadIndexRounds } from './read-index.js';
+import { majority, majorityValue } from './quorum.js';
+import { type ConfirmedRound, ReadIndexRounds, type TermReport } from './read-index.js';
 import { RoundAudience } from './round-audience.js';
 import { ThriftyAppends } from './thrifty-appends.js';
 import type {
@@ -402,6 +402,16 @@ export class Leader {
   requestRead(): number {
     this.#idleTicks = 0;
     return this.#rounds.want();
+  }
+
+  /** See `RaftCore`. */
+  reportedReadIndex({ replicaId, term }: TermReport): LogIndex | undefined {
+    if (term !== this.#term || !this.#isOwnTermCommitted) return undefined;
+    if (this.#progress.get(replicaId)?.state.kind === 'refused') return undefined;
+    const { voters } = this.#configuration;
+    let count = 0;
+    for (const voter of voters) if (voter === this.#id || voter === replicaId) count += 1;
+    return count >= majority(voters.length) ? this.#log.commitIndex : undefined;
   }
 
   #maybeStartRound(): void {

@@ -10,9 +10,18 @@
 //
 // The leader numbers its rounds, and they end with its term: a late answer to an earlier leadership
 // or an earlier round can never confirm a later read.
+//
+// A read needs no round if it comes with a `TermReport` of a voter that makes a majority with the
+// leader. Neither had voted in a later term when the read began, so no later leader existed then.
 
 import assert from 'node:assert/strict';
-import type { LogIndex } from './types.js';
+import type { LogIndex, ReplicaId, Term } from './types.js';
+
+/** The term that a replica had at some time after a read began. */
+export interface TermReport {
+  readonly replicaId: ReplicaId;
+  readonly term: Term;
+}
 
 export interface ConfirmedRound {
   readonly round: number;

@@ -36,7 +36,7 @@
 
 import assert from 'node:assert/strict';
 import type { BufferPool } from '../buffer-pool.js';
-import type { LogIndex, MemoryUse, Ready, Term } from '../core/index.js';
+import type { LogIndex, MemoryUse, Ready, Term, TermReport } from '../core/index.js';
 import { RaftCore, type ReplicaId } from '../core/index.js';
 import type { Chance, Clock, Files, Timers } from '../effects/effects.js';
 import type { Entry } from '../entry.js';
@@ -563,6 +563,18 @@ export class RaftNode {
   requestRead(context: unknown): void {
     this.#reads.request(context);
     this.#schedule();
+  }
+
+  /** @internal As `requestRead`, with the `termReport` of another replica. It may save a round. */
+  requestReportedRead(context: unknown, report: TermReport): void {
+    this.#reads.requestReported(context, report);
+    this.#schedule();
+  }
+
+  /** @internal Undefined after a stop, because a successor of this object may have voted since. */
+  get termReport(): TermReport | undefined {
+    if (this.#phase !== 'running') return undefined;
+    return { replicaId: this.#config.identity.replicaId, term: this.term };
   }
 
   /**

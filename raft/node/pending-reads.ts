@@ -9,18 +9,25 @@ interface Waiting {
   readonly contexts: unknown[];
 }
 
+interface Unconfirmed {
+  readonly round: number;
+  /** Reads that need no round, but wait behind these, may need a higher index than the round's. */
+  indexMin: LogIndex;
+  readonly contexts: unknown[];
+}
+
 export class PendingReads {
   /**
    * The ReadIndex round that is under way, and the next one. The outdated tables of a `Map` would
    * keep all answered reads alive until the next full garbage collection.
    */
-  #unconfirmed: { readonly round: number; readonly contexts: unknown[] }[] = [];
+  #unconfirmed: Unconfirmed[] = [];
   #confirmed: Waiting[] = [];
 
   add(round: number, context: unknown): void {
     const last = this.#unconfirmed.at(-1);
     if (last?.round === round) last.contexts.push(context);
-    else this.#unconfirmed.push({ round, contexts: [context] });
+    else this.#unconfirmed.push({ round, indexMin: 0, contexts: [context] });
   }
 
   /** Waits for the entry (index, term) to be applied. */
@@ -30,6 +37,13 @@ export class PendingReads {
 
   /** A read that needs no round: it sees everything up to `index`. */
   addConfirmed(index: LogIndex, context: unknown): void {
+    // It must not overtake an earlier read of its pipeline, which would then see newer data.
+    const earlier = this.#unconfirmed.at(-1);
+    if (earlier !== undefined) {
+      earlier.indexMin = index;
+      earlier.contexts.push(context);
+      return;
+    }
     const last = this.#confirmed.at(-1);
     if (last?.index === index && last.term === undefined) last.contexts.push(context);
     else this.#confirmed.push({ index, term: undefined, contexts: [context] });
@@ -38,8 +52,8 @@ export class PendingReads {
   confirm(round: number, index: LogIndex): void {
     const at = this.#unconfirmed.findIndex((waiting) => waiting.round === round);
     if (at < 0) return;
-    const { contexts } = this.#unconfirmed.splice(at, 1)[0]!;
-    this.#confirmed.push({ index, term: undefined, contexts });
+    const { indexMin, contexts } = this.#unconfirmed.splice(at, 1)[0]!;
+    this.#confirmed.push({ index: Math.max(index, indexMin), term: undefined, contexts });
   }
 
   /**

@@ -1,7 +1,7 @@
 // The reads that this replica has taken, and when each can be answered.
 //
 //   at the leader    a round of heartbeats confirms that it still leads, ─┐
-//                    or it holds a lease                                  ├─▶ an index ─▶ applied
+//                    or a lease or the term of a follower does            ├─▶ an index ─▶ applied
 //   at a follower    the leader answers a read-index request              │               up to it:
 //   a newer stamp    an entry is appended for it                         ─┘               readable
 //
@@ -9,7 +9,7 @@
 // when it gets the contexts back.
 
 import assert from 'node:assert/strict';
-import type { LogIndex, RaftCore, Ready, Term } from '../core/index.js';
+import type { LogIndex, RaftCore, Ready, Term, TermReport } from '../core/index.js';
 import type { Clock } from '../effects/effects.js';
 import type { StateMachine } from '../state-machine.js';
 import { FollowerReads } from './follower-reads.js';
@@ -41,6 +41,7 @@ export interface ReadsOptions {
     | 'forgetReadIndex'
     | 'isNewerStampWanted'
     | 'leaseReadIndex'
+    | 'reportedReadIndex'
     | 'requestRead'
     | 'requestReadIndex'
     | 'role'
@@ -86,6 +87,13 @@ export class Reads {
   request(context: unknown): void {
     if (this.#options.core.role === 'leader') this.#confirmByLeading(context);
     else this.#requestReadIndex(context, false);
+  }
+
+  /** As `request`, for a read that began before the report was made. */
+  requestReported(context: unknown, report: TermReport): void {
+    const index = this.#options.core.reportedReadIndex(report);
+    if (index === undefined) this.request(context);
+    else this.#own.addConfirmed(index, context);
   }
 
   /** `context` comes back once an entry is applied that is appended after now. */

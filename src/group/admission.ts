@@ -7,6 +7,7 @@
 // applied whatever it needs, and some writes are answered before that.
 
 import { isUtf8 } from 'node:buffer';
+import type { TermReport } from '../../raft/internal.js';
 import type { ErrorReply } from '../../resp/internal.js';
 import type { MachineFeeds } from '../../sqlite-sm/internal.js';
 import {
@@ -46,6 +47,7 @@ export interface AdmissionOptions {
     /** Bytes of records that are appended and not applied yet. */
     readonly pendingBytes: number;
     requestRead(pending: PendingRead): void;
+    requestReportedRead(pending: PendingRead, report: TermReport): void;
   };
   readonly versions: Pick<GroupVersion, 'has' | 'use' | 'isInUse' | 'refusalOfScripts'>;
   readonly capacity: Capacity;
@@ -188,8 +190,9 @@ export class Admission implements LocalReplica {
     if (this.#waiters?.isEmpty === false) this.#waiters.serveBehind(this.#log.batchBuffer, offset);
   }
 
-  requestRead(pending: PendingRead): void {
-    this.#log.requestRead(pending);
+  requestRead(pending: PendingRead, report?: TermReport): void {
+    if (report === undefined) this.#log.requestRead(pending);
+    else this.#log.requestReportedRead(pending, report);
   }
 }
 

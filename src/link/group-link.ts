@@ -19,7 +19,7 @@
 // the outcome of a write is unknown.
 
 import assert from 'node:assert/strict';
-import type { SharedPace } from '../../raft/internal.js';
+import type { SharedPace, TermReport } from '../../raft/internal.js';
 import {
   type ErrorReply,
   okReply,
@@ -135,6 +135,8 @@ export interface GroupLinkOptions extends LeaderConnectionOptions {
   readonly writeLimits?: WriteLimits;
   /** The same for all links of a port. Omitted: commands are always sent in the same turn. */
   readonly pace?: SharedPace;
+  /** The present term of the group's replica on this thread, if there is one. */
+  readonly termReportOf?: (group: number) => TermReport | undefined;
 }
 
 /** Commands that are sent and not answered. Beyond this, clients wait. */
@@ -441,9 +443,11 @@ export class GroupLink {
     const frames = this.#first;
     this.#first = [];
     if (frames.length === 0 && commands.length === 0) return;
-    if (confirmed > this.#toldConfirmed) {
+    const hasRemoteReads = !this.isLocal && commands.some(({ isNumbered }) => !isNumbered);
+    const report = hasRemoteReads ? this.#options.termReportOf?.(this.#options.group) : undefined;
+    if (confirmed > this.#toldConfirmed || report !== undefined) {
       this.#toldConfirmed = confirmed;
-      frames.unshift(confirmFrame(confirmed));
+      frames.unshift(confirmFrame(confirmed, report && { ...report, lastNumber: this.lastNumber }));
     }
     const { connection } = state;
     // In this process or over the bus, they arrive at `ProxyLink.takeInput`.

@@ -63,6 +63,8 @@ export {
   otherVersionFrame,
   pongFrame,
   probeDetail,
+  type ReadConfirmation,
+  readConfirm,
   readOpen,
   readPing,
   replyFrameLength,

@@ -23,7 +23,8 @@
 //   read       the same, outside the log
 //   versions   the same, for the versions of keys that a client watches
 //   statistics the same; the reply is `GroupStatistics`
-//   confirm    number: replies up to it have arrived; those of delegated waits count separately
+//   confirm    number: replies up to it have arrived; those of delegated waits count separately.
+//              body: none, or a `ReadConfirmation`, which releases before 0.22.0 ignore
 //   ping       number and body: what the proxy wants (`PingBody`)
 //   wait       number: of the wait; body: the record of a command that waits for its keys
 //   leave      number: of a wait that is over
@@ -56,6 +57,7 @@
 // same as in an entry (`sqlite-sm/base/command-codec.ts`), and the leader copies it unchanged.
 
 import assert from 'node:assert/strict';
+import type { TermReport } from '../../raft/internal.js';
 import {
   errorReply,
   MalformedReplyError,
@@ -201,8 +203,26 @@ export function otherVersionFrame(): Buffer {
   return encodeFrame(frameKind.otherVersion, linkVersion);
 }
 
-export function confirmFrame(number: number): Buffer {
-  return encodeFrame(frameKind.confirm, number);
+/** The term of the sender's own replica. On a link: `lastNumber` u64, term u64, replica id. */
+export interface ReadConfirmation extends TermReport {
+  /** The requests up to this number had begun when the replica had this term. */
+  readonly lastNumber: number;
+}
+
+export function confirmFrame(number: number, reads?: ReadConfirmation): Buffer {
+  if (reads === undefined) return encodeFrame(frameKind.confirm, number);
+  const body = Buffer.allocUnsafe(16 + reads.replicaId.length);
+  writeNumber(body, 0, reads.lastNumber);
+  writeNumber(body, 8, reads.term);
+  body.write(reads.replicaId, 16, 'latin1');
+  return encodeFrame(frameKind.confirm, number, body);
+}
+
+export function readConfirm({ body }: Frame): ReadConfirmation | undefined {
+  if (body.length === 0) return undefined;
+  if (body.length <= 16 || body.length > 256) throw new FrameError('a term report is malformed');
+  const replicaId = body.toString('latin1', 16);
+  return { lastNumber: readNumber(body, 0), term: readNumber(body, 8), replicaId };
 }
 
 /**

@@ -174,6 +174,10 @@ export class HostedReplicas {
     return [...this.#replicas.values()].some((replica) => replica.isLed);
   }
 
+  termReportOf(group: number): RunningReplica['termReport'] {
+    return this.#replicas.get(group)?.termReport;
+  }
+
   find(replicaId: string): RunningReplica | undefined {
     return [...this.#replicas.values()].find((replica) => replica.replicaId === replicaId);
   }

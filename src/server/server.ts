@@ -456,6 +456,7 @@ export class Server {
         isAnyGroupLed: () => this.#replicas.isAnyLed,
       },
       connect: this.#connect,
+      termReportOf: (group) => this.#replicas.termReportOf(group),
       announce: (members) => announcedMembers(members, here, options),
       options: this.#settings,
       onSettings: (change) => this.#onSettings(change),

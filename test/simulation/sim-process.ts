@@ -225,6 +225,7 @@ export class SimProcess {
       hasNotifications: server.hasNotifications,
       chance: portChance,
       connect: (to, done) => this.#connectProxy(transport, to, done),
+      termReportOf: (group) => (group === identity.group ? node.termReport : undefined),
       onEvent: (text, fields) => this.#onPortEvent(`at its proxy: ${text}`, fields),
     });
     this.#proxy = proxy;

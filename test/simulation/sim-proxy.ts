@@ -3,6 +3,7 @@
 import type { Socket } from 'node:net';
 import type { Connection as PeerConnection } from '../../raft/effects/effects.js';
 import type { Timers } from '../../raft/index.js';
+import type { TermReport } from '../../raft/internal.js';
 import type { ClusterView } from '../../src/cluster/cluster-view.js';
 import { ProxyGate } from '../../src/frontend/base-port/proxy-gate.js';
 import { Connection } from '../../src/frontend/connection/connection.js';
@@ -33,6 +34,7 @@ export interface SimProxyOptions {
     replicaId: string,
     done: (error: Error | undefined, connection: PeerConnection | undefined) => void,
   ) => void;
+  readonly termReportOf: (group: number) => TermReport | undefined;
   readonly onEvent: (text: string, fields: object) => void;
 }
 
@@ -53,6 +55,7 @@ export class SimProxy {
     this.#gate = new ProxyGate({
       view,
       connect: ({ replicaId }, done) => connect(replicaId, done),
+      termReportOf: this.#options.termReportOf,
       incarnation: chance.bytes(16),
       server: Buffer.alloc(16, number),
       settings: defaultOptions,

@@ -29,7 +29,7 @@ import { answerStranger } from '../commands/client.js';
 import { Frontend } from '../frontend.js';
 import type { ClusterAccess, ProcessFacts, ServerContext } from '../server-context.js';
 import { clusterCounts } from './cluster-counts.js';
-import { ProxyGate } from './proxy-gate.js';
+import { ProxyGate, type ProxyGateOptions } from './proxy-gate.js';
 import type { Leaders, Sentinel } from './sentinel.js';
 import { attachSentinel } from './sentinel-port.js';
 import { guaranteedCopies, topologyOf } from './standalone-role.js';
@@ -44,6 +44,7 @@ export interface ClusterProxyConfig {
   readonly view: ClusterView;
   readonly leaders: Leaders;
   readonly connect: Connect;
+  readonly termReportOf: NonNullable<ProxyGateOptions['termReportOf']>;
   readonly announce: Announce;
   readonly options: ServerOptions;
   readonly process: ProcessFacts;
@@ -110,6 +111,7 @@ export class ClusterProxy {
     this.#gate = new ProxyGate({
       view,
       connect,
+      termReportOf: config.termReportOf,
       incarnation: nodeChance.bytes(16),
       server: Buffer.from(server.serverId, 'hex'),
       settings,

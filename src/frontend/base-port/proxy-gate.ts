@@ -28,7 +28,7 @@ import { spreading } from './part-replies.js';
 import { ScriptSharing } from './script-sharing.js';
 import { ScriptsElsewhere } from './scripts-elsewhere.js';
 
-export interface ProxyGateOptions {
+export interface ProxyGateOptions extends Pick<GroupLinkOptions, 'termReportOf'> {
   readonly view: ClusterView;
   readonly connect: Connect;
   /**

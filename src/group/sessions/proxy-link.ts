@@ -60,7 +60,9 @@ import {
   pongFrame,
   probeDetail,
   type ReadBatch,
+  type ReadConfirmation,
   type ReplyTarget,
+  readConfirm,
   readOpen,
   readPing,
   replyFrameLength,
@@ -147,6 +149,7 @@ export class ProxyLink implements ReplyTarget {
   /** Commands up to this number were in the log before the link was opened. */
   #lastTaken = 0;
   #confirmed = 0;
+  #readConfirmation: ReadConfirmation | undefined;
   /**
    * For each slot, the last command that was sent back because this group did not own all its
    * slots.
@@ -281,9 +284,15 @@ export class ProxyLink implements ReplyTarget {
     } else {
       const read = numbered(new LinkRead(this, database, 0, simple.args), frame);
       this.#timeLater(read, command);
-      admission.requestRead(read);
+      this.#requestRead(read);
     }
     return true;
+  }
+
+  #requestRead(read: PendingRead & Numbered): void {
+    const report = this.#readConfirmation;
+    const isCovered = report !== undefined && read.number <= report.lastNumber;
+    this.#owner.admission.requestRead(read, isCovered ? report : undefined);
   }
 
   /**
@@ -404,6 +413,7 @@ export class ProxyLink implements ReplyTarget {
     if (frame.kind === frameKind.confirm) {
       if (frame.number < waitNumberBase) this.#confirmed = frame.number;
       else this.#waits.confirmed = frame.number;
+      this.#readConfirmation = readConfirm(frame) ?? this.#readConfirmation;
       return true;
     }
     if (this.#sessionId === 0) throw new FrameError('it sends commands before the link is open');
@@ -461,7 +471,7 @@ export class ProxyLink implements ReplyTarget {
     this.#takeNumber(frame);
     const read = numbered(new StatisticsRead(this), frame);
     read.startsSnapshot = frame.detail === savingDetail;
-    this.#owner.admission.requestRead(read);
+    this.#requestRead(read);
     return true;
   }
 
@@ -480,7 +490,7 @@ export class ProxyLink implements ReplyTarget {
       if (!this.#ownsAll(slots, number)) this.#sendBack(number, slots);
       else if (read.isWhole && !admission.hasVersion(versionOf(record, body.length)))
         this.#answer(number, unknownReply(record));
-      else admission.requestRead(read);
+      else this.#requestRead(read);
       return true;
     }
     const call = {
@@ -526,7 +536,7 @@ export class ProxyLink implements ReplyTarget {
       const watched = args.slice(1).map((name) => new WatchedKey(db, name));
       const watch = new LinkWatch(this, db, 0, args, watched);
       this.#timeLater(watch, { name: 'watch', flags: ['fast'] });
-      return this.#owner.admission.requestRead(numbered(watch, frame));
+      return this.#requestRead(numbered(watch, frame));
     }
     const read = numbered(new LinkRead(this, db, 0, args), frame);
     read.permissions = record.permissions;
@@ -537,7 +547,7 @@ export class ProxyLink implements ReplyTarget {
     }
     const isProbe = (frame.detail & probeDetail) !== 0;
     if (!isProbe && !command.name.startsWith('holt|')) this.#timeLater(read, command);
-    this.#owner.admission.requestRead(read);
+    this.#requestRead(read);
   }
 
   #takeCommand(frame: Frame, record: DecodedCommand, version: number): void {

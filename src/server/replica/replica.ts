@@ -8,6 +8,7 @@ import {
   nodeTimers,
   type ReplicaId,
   sleep,
+  type TermReport,
 } from '../../../raft/internal.js';
 import type { SnapshotOffer } from '../../backups/index.js';
 import type {
@@ -391,6 +392,10 @@ export class Replica {
 
   get snapshotOffer(): SnapshotOffer {
     return snapshotOffer(this.#parts.node, this.#parts.leases, this.#parts.twoPhase);
+  }
+
+  get termReport(): TermReport | undefined {
+    return this.#parts.node.termReport;
   }
 
   /** Connects from this thread. */

@@ -77,6 +77,11 @@ export class RemoteReplica implements RunningReplica {
     return this.#status.standing;
   }
 
+  /** A term from another thread could be outdated. */
+  get termReport(): undefined {
+    return undefined;
+  }
+
   get sample() {
     return this.#status.sample;
   }

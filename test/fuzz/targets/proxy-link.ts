@@ -70,6 +70,7 @@ function make(random: Random): Buffer {
             slowFrom: randomInteger(random, 0, 10),
           }),
           confirmFrame(number),
+          confirmFrame(number, { lastNumber: number + 1, term: 1, replicaId: 'follower' }),
           waitFrame(1, pop, delegatedDetail),
           leaveFrame(1, pick(random, [0, delegatedDetail])),
         ]),

@@ -13,6 +13,7 @@ class World {
     configuration: { voters: ['a', 'b', 'c'], learners: [] },
     isNewerStampWanted: false,
     leaseReadIndex: 5,
+    reportedReadIndex: () => this.core.commitIndex,
     startedRound: 0,
     round: 1,
     request: 1,
@@ -91,6 +92,20 @@ describe('Reads of a leader', () => {
     world.nowMs = 100;
     reads.request('y');
     assert.deepEqual(world.take(), ['readable at 1000: x']);
+  });
+
+  it('that need no round stay behind earlier ones, and keep their own index', () => {
+    const world = new World();
+    const { reads, core, machine } = world;
+    reads.request('x');
+    reads.requestReported('y', { replicaId: 'b', term: 2 });
+    assert.deepEqual(world.take(), []);
+    core.commitIndex = 6;
+    reads.requestReported('z', { replicaId: 'b', term: 2 });
+    reads.onReady({ ...answered, reads: [{ round: 1, index: 5 }] }, 0);
+    assert.deepEqual(world.take(), []);
+    machine.appliedIndex = 6;
+    assert.deepEqual(world.take(), ['readable at 1000: x,y,z']);
   });
 
   it('that need a newer stamp wait for the next entry', () => {

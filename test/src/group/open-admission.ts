@@ -4,12 +4,12 @@ import { Admission, type AdmissionOptions } from '../../../src/group/admission.j
 import { Capacity, type CapacityOptions } from '../../../src/group/capacity/capacity.js';
 
 export function admissionTo(
-  log: AdmissionOptions['log'],
+  log: Omit<AdmissionOptions['log'], 'requestReportedRead'>,
   capacityOptions: Partial<CapacityOptions> = {},
   refusalOfScripts: Admission['refusalOfTransaction'] = () => undefined,
 ): Admission {
   return new Admission({
-    log,
+    log: Object.assign(log, { requestReportedRead: log.requestRead }),
     versions: {
       has: () => true,
       use: () => {},

@@ -305,6 +305,10 @@ class ScriptedReplica {
     return 0;
   }
 
+  requestReportedRead(pending: PendingRead): void {
+    this.requestRead(pending);
+  }
+
   requestRead(pending: PendingRead): void {
     this.readCount += 1;
     this.#world.after(applyMs, () => {
