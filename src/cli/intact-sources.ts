@@ -4,9 +4,9 @@ import { rejoinAdvice, type Snapshot } from '../../raft/internal.js';
 import {
   checkDatabase,
   isComplete,
-  NewerDatabaseError,
   type OpenSource,
   salvage,
+  UncheckedError,
 } from '../admin/index.js';
 import { DirectoryError } from '../disk/index.js';
 import type { Progress } from './progress.js';
@@ -71,7 +71,7 @@ export async function withIntactSnapshots(
       snapshots.push(snapshot);
     } catch (error) {
       // Not damage: an older source in its place would silently lose writes.
-      if (error instanceof NewerDatabaseError) throw error;
+      if (error instanceof UncheckedError) throw error;
       progress.end();
       process.stderr.write(`left out: ${(error as Error).message}\n`);
     }
