@@ -56,12 +56,12 @@ export async function text(other: string): Promise<void> {
   const common = ['from', 'having', 'who', 'used', 'he', 'his', 'one', 'small'];
   const pairs = common.flatMap((word, at) => common.slice(at + 1).map((next) => [word, next]));
   for (const [title, operator, warmUpCount] of [
-    ['both', ' ', 30],
+    ['both', ' ', 180],
     ['either', '|', 1],
   ] as const) {
     const commands = pairs.map((pair) => search(pair.join(operator)));
-    for (const { client } of servers) {
-      for (let left = warmUpCount; left > 0; left--) await client.pipeline(commands);
+    for (const server of servers) {
+      for (let left = warmUpCount; left > 0; left--) await timeOfEach(server, commands);
     }
     await compare(`${title} of two common words`, servers, commands);
   }

@@ -15,22 +15,22 @@ const termsMax = 64;
 const wordBytes = 6;
 
 export class TermBitmap {
-  readonly #bits: Int32Array;
+  readonly bits: Int32Array;
   /** For each word of bits that has a document: the number of documents before it. */
   readonly #ranks: Uint16Array;
 
   constructor(list: Uint16Array, wordCount: number) {
-    this.#bits = new Int32Array(wordCount);
+    this.bits = new Int32Array(wordCount);
     this.#ranks = new Uint16Array(wordCount);
     for (let at = list.length - 1; at >= 0; at--) {
-      this.#bits[list[at]! >>> 5]! |= 1 << list[at]!;
+      this.bits[list[at]! >>> 5]! |= 1 << list[at]!;
       this.#ranks[list[at]! >>> 5] = at;
     }
   }
 
   /** Writes the positions of those of `documents` that have the term. Returns their number. */
   find(documents: Uint16Array, found: Int32Array): number {
-    const bits = this.#bits;
+    const { bits } = this;
     let count = 0;
     // Without a branch, which would often be mispredicted.
     for (let at = 0, { length } = documents; at < length; at++) {
@@ -44,7 +44,7 @@ export class TermBitmap {
   /** The position in the posting list of a document that has the term. */
   rankOf(document: number): number {
     const word = document >>> 5;
-    return this.#ranks[word]! + bitCount(this.#bits[word]! & ~(-1 << document));
+    return this.#ranks[word]! + bitCount(this.bits[word]! & ~(-1 << document));
   }
 }
 

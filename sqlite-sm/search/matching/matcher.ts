@@ -14,6 +14,7 @@ import type { Segment } from '../contents/segment.js';
 import type { Circle, Near, Query, Range, Term, TextTerm, VectorRange } from '../query/syntax.js';
 import type { IndexDefinition } from '../schema/definition.js';
 import type { VectorQuery } from '../vectors/distances.js';
+import { commonDocumentsMin, withBoth } from './common-words.js';
 import {
   copyOfScratch,
   type Documents,
@@ -257,11 +258,27 @@ export class Matcher {
       if (estimated.push([this.estimate(part, 1), part]) % 256 === 0) yield;
     }
     let found = candidates;
-    for (const [, part] of estimated.sort(([a], [b]) => a - b)) {
+    const [first, second] = estimated.sort(([a], [b]) => a - b);
+    if (!found && second && first![0] >= commonDocumentsMin && !this.profile) {
+      const [terms, others] = [this.#plainTerms(first![1]), this.#plainTerms(second[1])];
+      if (terms.length > 0 && others.length > 0) {
+        found = withBoth(this.segment, terms, others, this.count);
+        estimated.splice(0, 2);
+      }
+    }
+    for (const [, part] of estimated) {
       found = yield* this.match(part, found);
       if (found.length === 0) break;
     }
     return found ?? firstDocuments(this.count);
+  }
+
+  /** Those of a word and its stems that have documents. Empty for other queries. */
+  #plainTerms(query: Query): number[] {
+    const parts = query.kind === 'or' ? query.parts : [query];
+    if (parts.length > estimatedPartsMax || !parts.every(isPlainWord)) return [];
+    const { lengths } = this.segment.postings;
+    return parts.map((part) => this.termOf(part)).filter((term) => term >= 0 && lengths[term]! > 0);
   }
 
   *#matchTerm(query: Term, candidates: Documents | undefined): Work<Documents> {

@@ -21,7 +21,9 @@ describe('Bitmaps of common terms', () => {
 
   it('give the hits and scores of segments that are too small for them', () => {
     const queries = ['red fox', 'red -sky', '@t:red sky', 'red|fox', '"red sky"', 'red ~fo*'];
-    const [small, large] = [500, 2001].map((segmentDocumentsMax) => {
+    queries.push('red fox sky', '(red|x) foxes', '@u:red fox');
+    // The last size leaves the segment open.
+    const [small, large, unsealed] = [500, 2001, 3000].map((segmentDocumentsMax) => {
       const random = seededRandom(1);
       const harness = open({ sizes: { segmentDocumentsMax, backlogMax: 9999 } });
       harness.create('i', 'SCHEMA t TEXT WEIGHT 2 u TEXT');
@@ -38,5 +40,6 @@ describe('Bitmaps of common terms', () => {
     });
     assert(small!.every(([total]) => total > 100));
     assert.deepEqual(large, small);
+    assert.deepEqual(unsealed, small);
   });
 });
