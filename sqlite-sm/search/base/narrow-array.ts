@@ -15,12 +15,14 @@ function widthOf(value: number): number {
 export class NarrowArray {
   /** It is replaced when it grows or widens. */
   values: Values = new Uint8Array(0);
+  /** The indexer asks after each document, and the getter of `values` is slow. */
+  byteLength = 0;
   #width = 0;
 
   static from(parts: PartReader): NarrowArray {
     const array = new NarrowArray();
     array.#width = parts.take(Uint8Array)[0]!;
-    array.values = parts.take<Values>(classes[array.#width]!);
+    array.replace(parts.take<Values>(classes[array.#width]!));
     return array;
   }
 
@@ -29,7 +31,7 @@ export class NarrowArray {
     if (width > this.#width) {
       const wider = new classes[width]!(this.values.length);
       wider.set(this.values);
-      this.values = wider;
+      this.replace(wider);
       this.#width = width;
     }
     this.reserve(at + 1);
@@ -37,11 +39,16 @@ export class NarrowArray {
   }
 
   reserve(length: number): void {
-    if (length > this.values.length) this.values = grown(this.values, length);
+    if (length > this.byteLength >>> this.#width) this.replace(grown(this.values, length));
   }
 
   trim(length: number): void {
-    this.values = this.values.slice(0, length);
+    this.replace(this.values.slice(0, length));
+  }
+
+  replace(values: Values): void {
+    this.values = values;
+    this.byteLength = values.byteLength;
   }
 
   parts(): Uint8Array[] {

@@ -67,7 +67,7 @@ export class DocumentTable {
 
   get byteLength(): number {
     let bytes = this.keys.byteLength + this.removedAt.byteLength;
-    for (const { values } of this.#columns) bytes += values.byteLength;
+    for (const column of this.#columns) bytes += column.byteLength;
     return bytes;
   }
 

@@ -64,7 +64,7 @@ export class Postings {
   }
 
   get byteLength(): number {
-    const listBytes = this.documents.byteLength + this.#codes.values.byteLength;
+    const listBytes = this.documents.byteLength + this.#codes.byteLength;
     const pairBytes = this.#pairs.byteLength + codeBytes * this.#codesOfPairs.size;
     return listBytes + pairBytes + 3 * this.starts.byteLength;
   }
@@ -146,7 +146,7 @@ export class Postings {
       }
     }
     Object.assign(this, { documents, starts, lengths });
-    this.#codes.values = codes;
+    this.#codes.replace(codes);
     this.#codesOfPairs.clear();
     this.liveCounts = this.liveCounts.slice(0, termCount);
   }
