@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { wordNet } from './search/corpus.js';
 import { type Command, MeasuredServer } from './search/measured-server.js';
+import { inTurn } from './search/measuring.js';
 
 const { values } = parseArgs({
   options: {
@@ -27,26 +28,31 @@ const scrambled = (at: number): number => Math.imul(at + 1, 0x9e3779b1) >>> 0;
 const textAt = (at: number): string =>
   `${titles[at % titles.length]} ${titles[scrambled(at) % titles.length]}`;
 
-/** The commands before the measured ones warm the server up. */
+/** Each round has other commands. */
 async function compare(
   title: string,
-  from: number,
-  to: number,
+  rounds: number,
+  calls: number,
   commandOf: (at: number) => Command,
 ): Promise<void> {
-  const times: number[] = [];
-  for (const server of servers) {
-    await server.client.load(0, from, commandOf);
-    const time = await server.processorTime(() => server.client.load(from, to, commandOf));
-    times.push(time / (to - from));
-  }
+  const measures = servers.map((server) => {
+    let end = 0;
+    return async () => {
+      end += calls;
+      const time = await server.processorTime(() =>
+        server.client.load(end - calls, end, commandOf),
+      );
+      return time / calls;
+    };
+  });
+  const times = await inTurn(rounds, ...measures);
   const cells = times.map((time) => `${time.toFixed(1)} µs`).join(' | ');
   console.log(`| ${title} | ${cells} | ${(times[0]! / times[1]!).toFixed(2)} |`);
 }
 
 console.log('| pipelined | Holt | RediSearch | ratio |\n|---|--:|--:|--:|');
 // The weights follow Zipf's law.
-await compare('`FT.SUGADD`', 0, count, (at) => [
+await compare('`FT.SUGADD`', 1, count, (at) => [
   'FT.SUGADD',
   'k',
   textAt(at),
@@ -61,7 +67,7 @@ for (const [length, calls, ...options] of [
   [3, 500, 'FUZZY'],
   [6, 1000, 'FUZZY'],
 ] as const) {
-  await compare([`a prefix of length ${length}`, ...options].join(', '), calls, 2 * calls, (at) => [
+  await compare([`a prefix of length ${length}`, ...options].join(', '), 7, calls, (at) => [
     'FT.SUGGET',
     'k',
     textAt(scrambled(at) % count).slice(0, length),

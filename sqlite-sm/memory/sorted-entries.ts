@@ -14,7 +14,7 @@
 import assert from 'node:assert/strict';
 
 const entriesMax = 1024;
-/** Of each entry, `visitPrefix` caches so many bytes. */
+/** Of each entry, a `PrefixBlock` has so many bytes. */
 export const cachedPrefixBytes = 8;
 
 interface Run {
@@ -26,7 +26,7 @@ interface Run {
   isShared: boolean;
   /** Cached by `keyBlocks` until the next change. */
   summary: readonly number[] | undefined;
-  /** Likewise by `visitPrefix`. One that begins with 0 has not been read yet. */
+  /** Likewise by `prefixBlock`. */
   prefixes: Uint8Array | undefined;
 }
 
@@ -38,6 +38,14 @@ export interface KeyBlock {
   readonly start: number;
   readonly count: number;
   readonly summary: readonly number[] | undefined;
+}
+
+/** A cache for the first bytes of consecutive entries. Valid until the next change. */
+export interface PrefixBlock {
+  readonly firstRank: number;
+  readonly count: number;
+  /** Zeros, until the reader fills them in. */
+  readonly prefixes: Uint8Array;
 }
 
 export type Summarize = (keys: Float64Array) => readonly number[];
@@ -186,21 +194,12 @@ export class SortedEntries {
     return (this.#runs[run] as Run).entries[at] as number;
   }
 
-  /**
-   * Shows the first bytes of the entry at a rank, which `copy` provides once. They lie beside those
-   * of its neighbours, so a search by rank has few cache misses.
-   */
-  visitPrefix(
-    rank: number,
-    copy: (entry: number, target: Uint8Array, start: number) => void,
-    onPrefix: (bytes: Uint8Array, start: number, end: number) => void,
-  ): void {
+  /** The cache of the run with this rank. A search by rank in it has few cache misses. */
+  prefixBlock(rank: number): PrefixBlock {
     const { run: number, at } = this.#placeOf(rank);
     const run = this.#runs[number] as Run;
     run.prefixes ??= new Uint8Array(run.length * cachedPrefixBytes);
-    const start = at * cachedPrefixBytes;
-    if (run.prefixes[start] === 0) copy(run.entries[at] as number, run.prefixes, start);
-    onPrefix(run.prefixes, start, start + cachedPrefixBytes);
+    return { firstRank: rank - at, count: run.length, prefixes: run.prefixes };
   }
 
   /** How many entries lie before a position. `isBefore` says whether a given entry does. */
@@ -270,6 +269,11 @@ export class SortedEntries {
     if (last <= high && last < this.#startsKnown) {
       const at = rank - (this.#starts[last] as number);
       if (at >= 0 && at < (this.#runs[last] as Run).length) return { run: last, at };
+      // Runs have similar lengths, so the rank is probably in this one or beside it.
+      const guess = last + Math.floor((at * this.#runs.length) / this.#length);
+      const before = Math.max(low, Math.min(guess - 1, high));
+      if (this.#startOf(before) <= rank) low = before;
+      if (before + 4 <= high && this.#startOf(before + 4) > rank) high = before + 3;
     }
     while (low < high) {
       const middle = (low + high + 1) >>> 1;

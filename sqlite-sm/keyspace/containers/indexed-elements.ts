@@ -19,8 +19,8 @@ import type { NameHash } from '../../memory/name-hash.js';
 import { NameTable } from '../../memory/name-table.js';
 import { Prefetch } from '../../memory/prefetch.js';
 import {
-  cachedPrefixBytes,
   type KeyBlock,
+  type PrefixBlock,
   SortedEntries,
   type Summarize,
 } from '../../memory/sorted-entries.js';
@@ -334,17 +334,9 @@ export class IndexedElements implements Large {
     this.#store.show(this.#ranks!.at(rank), onStored);
   }
 
-  /** @internal Returns a faster `visitRank` for the first bytes of names, padded with zeros. */
-  prefixReader(
-    onPrefix: (bytes: Uint8Array, start: number, end: number) => void,
-  ): (rank: number) => void {
-    const copy = (element: number, target: Uint8Array, to: number): void => {
-      this.#store.show(element, (bytes, start, nameEnd) => {
-        const length = Math.min(nameEnd - start, cachedPrefixBytes);
-        for (let at = 0; at < length; at++) target[to + at] = bytes[start + at] as number;
-      });
-    };
-    return (rank) => this.#ranks!.visitPrefix(rank, copy, onPrefix);
+  /** @internal For the first bytes of names, as in `SortedEntries`. */
+  prefixBlock(rank: number): PrefixBlock {
+    return this.#ranks!.prefixBlock(rank);
   }
 
   /** @internal The details of a range of ranks, as in `SortedEntries.keyBlocks`. */

@@ -12,6 +12,7 @@ import type {
 import type { IndexedElements } from '../../keyspace/containers/indexed-elements.js';
 import { NamedElements, walkCounted } from '../../keyspace/containers/named-elements.js';
 import { type PackedLayout, packedBytesMax } from '../../keyspace/containers/packed-elements.js';
+import { cachedPrefixBytes } from '../../memory/sorted-entries.js';
 import { detailOf, nameOf, weightOf } from './rows.js';
 
 export const dictionaryType: CollectionType<Dictionary> = {
@@ -24,7 +25,7 @@ export const dictionaryType: CollectionType<Dictionary> = {
 /** The elements in the order of their names. Valid until the next change. */
 export type SortedRows = Pick<
   IndexedElements,
-  'count' | 'visitRank' | 'prefixReader' | 'detailBlocks'
+  'count' | 'visitRank' | 'prefixBlock' | 'detailBlocks'
 >;
 
 const layout: PackedLayout = { hasValues: true, isRankedByName: true };
@@ -85,7 +86,11 @@ export class Dictionary implements Collection {
     return {
       count,
       visitRank: (rank, onStored) => onStored(...rows[rank]!.stored),
-      prefixReader: (onPrefix: OnStored) => (rank) => onPrefix(...rows[rank]!.stored),
+      prefixBlock: () => ({
+        firstRank: 0,
+        count,
+        prefixes: new Uint8Array(count * cachedPrefixBytes),
+      }),
       detailBlocks: (firstRank, end) => [
         { firstRank, keys: details, start: firstRank, count: end - firstRank, summary: undefined },
       ],

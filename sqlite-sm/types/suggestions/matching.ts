@@ -4,6 +4,7 @@
 import { Buffer } from 'node:buffer';
 import type { Budget } from '../../base/budget.js';
 import { suggestionPrices } from '../../base/prices/types.js';
+import { cachedPrefixBytes, type PrefixBlock } from '../../memory/sorted-entries.js';
 import { foldCase } from './case-folding.js';
 import type { SortedRows } from './dictionary.js';
 
@@ -22,6 +23,15 @@ interface Node extends Range {
   readonly depth: number;
 }
 
+/** Bytes with which the names of a node may continue. */
+interface Part {
+  readonly bytes: Uint8Array;
+  readonly from: number;
+  readonly to: number;
+}
+
+const noBlock: PrefixBlock = { firstRank: 0, count: 0, prefixes: new Uint8Array(0) };
+
 /** Enough for several thousand different characters along the prefix. */
 const fuzzyStepsMax = 5_000_000;
 
@@ -33,7 +43,8 @@ function widthOf(byte: number): number {
 export class Matcher {
   readonly #rows: SortedRows;
   readonly #prefix: Buffer;
-  readonly #readPrefix: (rank: number) => void;
+  /** That of the rank that was compared last. */
+  #block = noBlock;
   #steps = 0;
   /** Where the name lies that was read last. */
   #bytes: Uint8Array;
@@ -50,7 +61,6 @@ export class Matcher {
     this.#rows = rows;
     this.#prefix = Buffer.from(foldCase(prefix.toString()));
     this.#bytes = prefix;
-    this.#readPrefix = rows.prefixReader(this.#onName);
   }
 
   /** Disjoint ranges, none of them empty. Undefined if a fuzzy search takes too long. */
@@ -109,34 +119,65 @@ export class Matcher {
     const bytes = this.#bytes;
     const from = this.#start + node.depth;
     const width = widthOf(bytes[from]!);
-    const isInside = (rank: number) =>
-      this.#compare(rank, node.depth, bytes, from, from + width) === 0;
-    const end = gallop(first + 1, node.end, isInside);
+    const end = this.#endOf(first + 1, node, { bytes, from, to: from + width });
     return { first, end, depth: node.depth + width, isTerminator: bytes[from] === 0 };
   }
 
   /** The names of a node that continue with this part of the prefix. */
   #descend(node: Node, from: number, to = this.#prefix.length): Node {
     if (from === to) return node;
-    const orderAt = (rank: number) => this.#compare(rank, node.depth, this.#prefix, from, to);
-    const first = bisect(node.first, node.end, (rank) => orderAt(rank) < 0);
-    const end = gallop(first, node.end, (rank) => orderAt(rank) === 0);
-    return { first, end, depth: node.depth + to - from };
+    const part = { bytes: this.#prefix, from, to };
+    const first = this.#firstAbove(-1, node.first, node.end, node.depth, part);
+    return { first, end: this.#endOf(first, node, part), depth: node.depth + to - from };
+  }
+
+  /** The end of the names from `first` on that continue with the part. It is probably near. */
+  #endOf(first: number, { end, depth }: Node, part: Part): number {
+    for (let low = first, width = 1; ; low += width, width *= 16) {
+      const last = low + width - 1;
+      if (last >= end || this.#compare(last, depth, part) > 0) {
+        return this.#firstAbove(0, low, Math.min(last, end), depth, part);
+      }
+    }
+  }
+
+  /** The first rank for which `#compare` returns more than `order`. */
+  #firstAbove(order: number, low: number, high: number, depth: number, part: Part): number {
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.#compare(middle, depth, part) > order) high = middle;
+      else low = middle + 1;
+    }
+    return low;
   }
 
   /** The zero byte in the name ends the comparison at the latest. */
-  #compare(rank: number, depth: number, other: Uint8Array, from: number, to: number): number {
-    this.#readPrefix(rank);
+  #compare(rank: number, depth: number, { bytes, from, to }: Part): number {
+    if (rank < this.#block.firstRank || rank >= this.#block.firstRank + this.#block.count) {
+      this.#block = this.#rows.prefixBlock(rank);
+    }
+    let name = this.#block.prefixes;
+    let start = (rank - this.#block.firstRank) * cachedPrefixBytes;
+    if (name[start] === 0) this.#copyPrefix(rank, name, start);
     let order = 0;
     let at = from;
-    for (; at < to; at++) {
-      const position = depth + at - from;
-      if (this.#start + position >= this.#end) this.#rows.visitRank(rank, this.#onName);
-      order = this.#bytes[this.#start + position]! - other[at]!;
+    for (let position = depth; at < to; at++, position++) {
+      if (position >= cachedPrefixBytes && name !== this.#bytes) {
+        this.#rows.visitRank(rank, this.#onName);
+        name = this.#bytes;
+        start = this.#start;
+      }
+      order = name[start + position]! - bytes[at]!;
       if (order !== 0) break;
     }
     this.#steps += suggestionPrices.probe + ((at - from) >>> 1);
     return order;
+  }
+
+  #copyPrefix(rank: number, target: Uint8Array, start: number): void {
+    this.#rows.visitRank(rank, this.#onName);
+    const length = Math.min(this.#end - this.#start, cachedPrefixBytes);
+    for (let at = 0; at < length; at++) target[start + at] = this.#bytes[this.#start + at]!;
   }
 
   /** Returns the length of the name. */
@@ -144,24 +185,5 @@ export class Matcher {
     this.#steps += suggestionPrices.probe;
     this.#rows.visitRank(rank, this.#onName);
     return this.#end - this.#start;
-  }
-}
-
-/** The first position for which `isBefore` is false. */
-export function bisect(first: number, end: number, isBefore: (at: number) => boolean): number {
-  let low = first;
-  for (let high = end; low < high; ) {
-    const middle = (low + high) >>> 1;
-    if (isBefore(middle)) low = middle + 1;
-    else high = middle;
-  }
-  return low;
-}
-
-/** As `bisect`, for a result that is probably near `first`. */
-function gallop(first: number, end: number, isBefore: (at: number) => boolean): number {
-  for (let low = first, width = 1; ; low += width, width *= 16) {
-    const last = low + width - 1;
-    if (last >= end || !isBefore(last)) return bisect(low, Math.min(last, end), isBefore);
   }
 }

@@ -3,7 +3,7 @@
 
 import type { KeyBlock } from '../../memory/sorted-entries.js';
 import type { SortedRows } from './dictionary.js';
-import { bisect, type Matches } from './matching.js';
+import type { Matches } from './matching.js';
 import { charactersMax, lengthOf, textBytesMax, weightOf } from './rows.js';
 
 export interface Hit {
@@ -52,6 +52,17 @@ export function bestOf(
     if (cursor.left > 0) enqueue(cursor);
   }
   return hits;
+}
+
+/** The first position for which `isBefore` is false. */
+function bisect(first: number, end: number, isBefore: (at: number) => boolean): number {
+  let low = first;
+  for (let high = end; low < high; ) {
+    const middle = (low + high) >>> 1;
+    if (isBefore(middle)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }
 
 function worstFirst(a: Cursor, b: Cursor): number {
