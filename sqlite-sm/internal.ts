@@ -76,7 +76,7 @@ export { payloadOfTextValue, type TextValue, textValueOf } from './redis-interop
 export { argsOfChange, type IndexChange } from './search/log-commands.js';
 export { type CursorScope, noPermission } from './search/protocol.js';
 export type { WriteLimit } from './search/replica/write-pace.js';
-export { needsExtensions } from './search/schema/definition.js';
+export { featureMarksOf } from './search/schema/definition.js';
 export { argumentsOfDefinition } from './search/schema/from-definition.js';
 export { lowerCase as lowerCaseOfBytes } from './search/text/case.js';
 export { membership, readMembership } from './search/text/synonyms.js';

@@ -47,7 +47,7 @@ const machineLevels = [
 const machineEntries = [['state-machine.ts'], ['compat'], ['index.ts'], ['internal.ts']];
 const searchLevels = [
   ['base', 'word-changes.ts'],
-  ['log-commands.ts', 'text'],
+  ['log-commands.ts', 'shapes', 'text'],
   ['schema'],
   ['expressions', 'query', 'vectors'],
   ['aggregate', 'graph', 'highlights'],

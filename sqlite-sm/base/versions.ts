@@ -8,7 +8,7 @@
 // A new command needs no feature: its row has an `applyVersion`. A released number never changes.
 
 /** The newest version that this program can apply. A newer program wrote any higher one. */
-export const applyVersionMax = 20;
+export const applyVersionMax = 21;
 
 /** The first apply version of each feature. */
 export const featureVersions = {
@@ -187,6 +187,9 @@ export const featureVersions = {
   extendedSearch: 20,
   /** FT.SUGADD and its type. */
   suggestions: 20,
+
+  /** Indexes with GEOSHAPE or PAYLOAD_FIELD. */
+  shapesAndPayloads: 21,
 } satisfies Record<string, number>;
 
 /**

@@ -8,6 +8,7 @@ import type { DataCommand } from '../keyspace/command-api/table.js';
 import {
   applyVersionOfItems,
   type CatalogEntry,
+  type FeatureMarks,
   isInAllGroups,
 } from '../keyspace/group-state/index-catalog.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
@@ -20,8 +21,7 @@ export type CatalogChange =
   | { readonly kind: 'drop'; readonly id: string; readonly deletesDocuments: boolean }
   | { readonly kind: 'addAlias' | 'moveAlias' | 'removeAlias'; readonly id: string; alias: string };
 
-/** `isExtended`: as in `CatalogEntry`. */
-export type IndexChange = CatalogChange & { readonly isExtended?: true };
+export type IndexChange = CatalogChange & FeatureMarks;
 
 export const indexExists = errorReply('Index already exists');
 export const indexChanged = errorReply('TRYAGAIN The index has changed meanwhile');
@@ -69,7 +69,11 @@ function changedEntries(
   known: CatalogEntry | undefined,
 ): readonly CatalogEntry[] | ErrorReply {
   const { entries } = indexes;
-  const mark = change.isExtended && { isExtended: change.isExtended };
+  const { isExtended, hasShapesOrPayloads } = change;
+  const mark = {
+    ...(isExtended && { isExtended }),
+    ...(hasShapesOrPayloads && { hasShapesOrPayloads }),
+  };
   if (change.kind === 'create') {
     const { id, name, definition } = change;
     if (indexes.find(db, name) !== undefined) return indexExists;

@@ -8,6 +8,7 @@ import {
   type CatalogEntry,
   compileKeyFilter,
   entryCallName,
+  featureMarksOf,
   type IndexChange,
   type IndexDefinition,
   indexChanged,
@@ -15,7 +16,6 @@ import {
   isValidTerm,
   lowerCaseOfBytes,
   membership,
-  needsExtensions,
   noPermission,
   noSuchAlias,
   parseCreate,
@@ -153,10 +153,9 @@ function takeName(args: Arguments): string {
   throw new SearchError(`The name of an index or alias can have at most ${nameBytesMax} bytes`);
 }
 
-function storedOf(definition: IndexDefinition): Pick<CatalogEntry, 'definition' | 'isExtended'> {
+function storedOf(definition: IndexDefinition): Pick<CatalogEntry, 'definition'> {
   compileKeyFilter(definition);
-  const mark = needsExtensions(definition) && ({ isExtended: true } as const);
-  return { definition: JSON.stringify(definition), ...mark };
+  return { definition: JSON.stringify(definition), ...featureMarksOf(definition) };
 }
 
 function takeWords(args: Arguments): string[] {

@@ -1,4 +1,4 @@
-// What release 0.19.0 cannot apply is refused until all servers are upgraded.
+// What an earlier release cannot apply is refused until all servers are upgraded.
 
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
@@ -15,9 +15,9 @@ const newWrites = [
   'FT.SUGADD s lamp 1',
 ];
 
-describe('During an upgrade from 0.19.0', () => {
+describe('During an upgrade', () => {
   let cluster: ClusterUnderTest;
-  after(() => cluster?.dispose());
+  afterEach(() => cluster?.dispose());
 
   async function ask(line: string, server = 1): Promise<string> {
     const client = await RespConnection.open(cluster.server(server).basePort);
@@ -26,7 +26,7 @@ describe('During an upgrade from 0.19.0', () => {
 
   const succeed = (line: string) => eventually(line, async () => !/^-/.test(await ask(line)));
 
-  it('scores stay, and synonyms and new kinds of indexes wait for the last server', async () => {
+  it('from 0.19.0, scores stay, and synonyms and new indexes wait for the last server', async () => {
     const program = join(releasedBuild('0.19.0'), 'src/holt.cjs');
     cluster = await ClusterUnderTest.start({ groupCount: 2, program });
     await succeed('FT.CREATE i SCHEMA t TEXT g TAG');
@@ -48,5 +48,28 @@ describe('During an upgrade from 0.19.0', () => {
 
     for (const line of newWrites) await succeed(line);
     assert.match(await ask(search.replace('lamp', 'light')), /^2,b,/);
+  });
+
+  it('from 0.21.1, shapes and payloads wait for the last server', async () => {
+    const program = join(releasedBuild('0.21.1'), 'src/holt.cjs');
+    cluster = await ClusterUnderTest.start({ groupCount: 2, program });
+    await succeed('FT.CREATE i SCHEMA t TEXT');
+    for (const line of ['HSET a s POINT(1\t1) p x', 'HSET b s POINT(2\t2) p y'])
+      await succeed(line);
+    const writes = [
+      'FT.ALTER i SCHEMA ADD s GEOSHAPE FLAT',
+      'FT.CREATE j PAYLOAD_FIELD p SCHEMA t TEXT',
+    ];
+    for (const server of cluster.servers) {
+      for (const line of writes) assert.match(await ask(line), /^-/, line);
+      assert.equal(await server.stop(), 0);
+      server.program = mainPath;
+      await server.start();
+      await cluster.converged();
+    }
+    for (const line of writes) await succeed(line);
+    const disjoint = '@s:[DISJOINT\t$q] PARAMS 2 q POINT(1\t1) DIALECT 2';
+    assert.equal(await ask(`FT.SEARCH i ${disjoint} NOCONTENT`), '1,b');
+    assert.equal(await ask('FT.SEARCH j * NOCONTENT WITHPAYLOADS'), '2,a,x,b,y');
   });
 });

@@ -11,7 +11,7 @@ import { infoOf, searchSource } from './moving/search-source.js';
 const documents = lines(...['a', 'b', 'c'].map((tag, n) => `HSET d:{${tag}} t red n ${n}`));
 const tags = infoOf('d:', 't TAG SEPARATOR ,');
 const tagsAndNumbers = infoOf('d:', 't TAG SEPARATOR ,', 'n NUMERIC SORTABLE UNF');
-const shapes = infoOf('d:', 's GEOSHAPE coord_system FLAT');
+const shapes = infoOf('d:', 's GEOSHAPE coord_system SPHERICAL');
 const shapesLeftOut = /left out the index "shapes" of database 0: .*GEOSHAPE/;
 
 describe('Search indexes on their way from and to Redis', () => {

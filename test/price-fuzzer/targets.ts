@@ -50,6 +50,7 @@ export const targets: readonly Target[] = [
   { name: 'loading', classRule: 'loading-call', weight: 1, inputOf: paused },
   { name: 'presenting', classRule: 'presentation', weight: 1, inputOf: paused },
   { name: 'spelling', classRule: 'spelling-case', weight: 1, inputOf: paused },
+  { name: 'shapes', classRule: 'shape', weight: 1, inputOf: paused },
   { name: 'synonyms', classRule: 'synonym-call', weight: 1, inputOf: paused },
 ];
 

@@ -22,6 +22,14 @@ export interface CatalogEntry {
   readonly definition: string;
   /** @internal The definition needs the feature `extendedSearch`. */
   readonly isExtended?: true;
+  /** @internal The same for `shapesAndPayloads`. */
+  readonly hasShapesOrPayloads?: true;
+}
+
+/** As in `CatalogEntry`. */
+export interface FeatureMarks {
+  readonly isExtended?: true;
+  readonly hasShapesOrPayloads?: true;
 }
 
 /** What belongs to a database. */
@@ -58,10 +66,10 @@ export function isShared({ db }: CatalogItem): boolean {
 
 /** For the JSON of items or of a change. Within a string, these quotes would be escaped. */
 export function applyVersionOfItems(json: Buffer | undefined): number {
-  const marks = ['"isExtended":true', '"words":['];
-  return versionIf(
-    marks.some((mark) => json?.includes(mark)),
-    'extendedSearch',
+  const has = (mark: string): boolean => json?.includes(mark) === true;
+  return Math.max(
+    versionIf(has('"isExtended":true') || has('"words":['), 'extendedSearch'),
+    versionIf(has('"hasShapesOrPayloads":true'), 'shapesAndPayloads'),
   );
 }
 

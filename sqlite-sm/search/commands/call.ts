@@ -37,7 +37,7 @@ interface CommonCall {
    * release that merges the parts supports. Throws `SearchError`.
    * @internal
    */
-  prepare?(definition: IndexDefinition, coordinator: Pick<Features, 'correctedSearch'>): Work;
+  prepare?(definition: IndexDefinition, coordinator: Features): Work;
   /** @internal Tells the coordinator what `merge` holds besides the parts. It may throw. */
   onMemory?: (bytes: number) => void;
   /** None of the parts is an error. `elapsedMs`: the time since the coordinator began. */

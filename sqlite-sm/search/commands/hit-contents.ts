@@ -33,7 +33,7 @@ export class HitContents {
   readonly #highlighter: Highlighter | undefined;
   readonly #definition: IndexDefinition;
   readonly #hasAll: boolean;
-  /** Of all these. A hash may have fields of the same names. */
+  /** Of all these, and of the payload. A hash's own fields of these names are left out. */
   readonly #names: readonly Bytes[];
   /** From dialect 3 on, a path stands for the array of all its values. */
   readonly #hasArrays: boolean;
@@ -41,7 +41,7 @@ export class HitContents {
 
   constructor(search: SearchArguments, definition: IndexDefinition, { aliases, query }: Selection) {
     const { returned, order, options } = search;
-    const { fields, keyType } = definition;
+    const { fields, keyType, payloadField } = definition;
     this.#definition = definition;
     this.#highlighter =
       (search.highlight ?? search.summary) &&
@@ -70,7 +70,9 @@ export class HitContents {
       else this.#texts.push({ source, name, field });
     }
     this.#hasAll = returned === undefined;
-    this.#names = unique.map(({ name }) => name);
+    this.#names = unique
+      .map(({ name }) => name)
+      .concat(keyType === 'HASH' ? (payloadField ?? []) : []);
     this.#hasArrays = definition.keyType === 'JSON' && options.dialect >= 3;
     this.#isLegacy = definition.isLegacy === true;
   }

@@ -28,6 +28,7 @@ export interface FoundHit extends Hit {
 export interface LoadedHit extends Hit {
   /** The lines of EXPLAINSCORE. */
   readonly explanation: Bytes | undefined;
+  readonly payload: Bytes | undefined;
   /** Empty with NOCONTENT. */
   readonly contents: BulksReply;
 }
@@ -89,11 +90,13 @@ export function packHit(
   hit: Hit,
   contents: BulksReply | undefined,
   explanation?: Bytes,
+  payload?: Bytes,
 ): void {
   packer.text(hit.key);
   packer.cell(hit.rank);
   if (explanation !== undefined) packer.cell(explanation);
   packer.cell(hit.score);
+  if (payload !== undefined) packer.cell(payload);
   packer.cell(hit.distances[0] ?? 0);
   packer.count(contents?.count ?? 0);
   packer.bytes(contents?.pieces ?? []);
@@ -105,16 +108,19 @@ export function* unpackHits(chunks: readonly Buffer[]): Generator<LoadedHit, und
     for (const unpacker = new Unpacker(chunk); !unpacker.isAtEnd; ) {
       const key = unpacker.text();
       const rank = unpacker.cell() as Rank;
-      const next = unpacker.cell();
-      const explanation = typeof next === 'string' ? next : undefined;
-      const score = (explanation === undefined ? next : unpacker.cell()) as number;
-      const distances = [unpacker.cell() as number];
+      const [explanation, score] = optionalTextAndNumber(unpacker);
+      const [payload, distance] = optionalTextAndNumber(unpacker);
       const [count, piece] = [unpacker.count(), unpacker.bytes()];
       const textBytes = piece.length;
       const contents = { kind: 'bulks', as: 'map', count, textBytes, pieces: [piece] } as const;
-      yield { key, rank, score, distances, contents, explanation };
+      yield { key, rank, score, distances: [distance], contents, explanation, payload };
     }
   }
+}
+
+function optionalTextAndNumber(unpacker: Unpacker): [Bytes | undefined, number] {
+  const next = unpacker.cell();
+  return typeof next === 'string' ? [next, unpacker.cell() as number] : [undefined, next as number];
 }
 
 /** Merges the hits of the groups, and holds only one of each at a time. */

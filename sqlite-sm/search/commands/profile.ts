@@ -39,6 +39,7 @@ const iteratorTypes: Readonly<Record<Query['kind'], string>> = {
   missing: 'MISSING',
   range: 'NUMERIC',
   circle: 'GEO',
+  shape: 'GEOSHAPE',
   vectorRange: 'VECTOR',
 };
 

@@ -43,6 +43,8 @@ export interface SearchArguments {
   highlight?: Highlight;
   summary?: Summary;
   hasPayloads: boolean;
+  /** For the scorer HAMMING. */
+  payload?: Bytes;
   hasSortKeys: boolean;
   order: { readonly name: Bytes; readonly isDescending: boolean } | undefined;
   offset: number;
@@ -72,7 +74,7 @@ export function parseSearch(all: readonly Bytes[], dialect: number): SearchArgum
   };
   while (!args.isAtEnd) {
     if (readOption(args, search) || readQueryOption(args, search.options)) continue;
-    throw args.keyword === 'PAYLOAD' ? unsupported('PAYLOAD') : args.unknown();
+    throw args.unknown();
   }
   if (search.explainsScores && !search.hasScores) {
     throw new SearchError('EXPLAINSCORE must be accompanied with WITHSCORES');
@@ -103,6 +105,7 @@ function readOption(args: Arguments, search: SearchArguments): boolean {
   else if (args.accept('SUMMARIZE')) search.summary = readSummary(args);
   else if (args.accept('EXPANDER')) search.options.expander = readExpander(args);
   else if (args.accept('WITHPAYLOADS')) search.hasPayloads = true;
+  else if (args.accept('PAYLOAD')) search.payload = args.take('PAYLOAD');
   else if (args.accept('WITHSORTKEYS')) search.hasSortKeys = true;
   else if (args.accept('INKEYS')) search.keys = new Set(args.list('INKEYS'));
   else if (args.accept('FILTER')) search.filters.push(readRange(args));

@@ -17,7 +17,7 @@ import { Selection } from '../matching/selection.js';
 import type { IndexView } from '../matching/visibility.js';
 import { parseQuery } from '../query/parser.js';
 import type { ParsedQuery, Query } from '../query/syntax.js';
-import type { Field, IndexDefinition } from '../schema/definition.js';
+import { type Field, type IndexDefinition, typeOf } from '../schema/definition.js';
 import type { Plan } from './call.js';
 import { HitContents, type Loaded } from './hit-contents.js';
 import {
@@ -55,6 +55,7 @@ export class SearchPlan implements Plan {
     const isByScore = order === undefined && query.nearest === undefined;
     const scorer = count > 0 && (isByScore || search.hasScores) ? options.scorer : undefined;
     this.selection = new Selection(query, definition, scorer, search.keys);
+    this.selection.payload = search.payload;
     const { aliases } = this.selection;
     this.#search = search;
     this.#definition = definition;
@@ -110,7 +111,8 @@ export class SearchPlan implements Plan {
       const explanation = this.#search.explainsScores
         ? yield* this.selection.explainScore(hit.segment, hit.document)
         : undefined;
-      packHit(packer, hit, contents, explanation);
+      const payload = this.#search.hasPayloads ? hit.segment.payloadOf(hit.document) : undefined;
+      packHit(packer, hit, contents, explanation, payload);
       yield;
     }
     const head = [total, nearest?.count ?? null, isDescending ? 1 : 0, this.#isNumeric] as const;
@@ -199,7 +201,7 @@ function withFilters(
   if (filters.length === 0) return query;
   const parts = filters.map(({ name, ...filter }): Query => {
     const type = filter.kind === 'range' ? 'NUMERIC' : 'GEO';
-    const field = fields.findIndex((each) => each.name === name && each.type === type);
+    const field = fields.findIndex((each) => each.name === name && typeOf(each) === type);
     if (field < 0) throw new SearchError(`Unknown ${type} field \`${shown(name)}\``);
     return { ...filter, field };
   });

@@ -6,6 +6,7 @@ import type { Work } from '../../base/work.js';
 import { resultsReply } from '../aggregate/reply.js';
 import { type Bytes, bufferOf, shown } from '../base/bytes.js';
 import { EncodedElements } from '../base/encoded-elements.js';
+import { SearchError } from '../base/errors.js';
 import { Best } from '../base/sorting.js';
 import { prepareQueries } from '../query/parser.js';
 import type { ContentsCall } from './call.js';
@@ -29,7 +30,11 @@ export function searchCall(args: readonly Bytes[], dialect: number): ContentsCal
     index: search.index,
     missing: noSuchIndex(search.index),
     timeoutMs: search.options.timeoutMs,
-    prepare(definition) {
+    prepare(definition, coordinator) {
+      const sendsPayloads = search.hasPayloads && definition.payloadField !== undefined;
+      if (sendsPayloads && !coordinator.shapesAndPayloads) {
+        throw new SearchError('WITHPAYLOADS needs an upgrade of this server');
+      }
       return prepareQueries([search.query], definition, search.options, this.group?.synonyms);
     },
     plan: (_, { definition }, isAlone) => new SearchPlan(search, definition, isAlone),
@@ -85,7 +90,9 @@ function byDistance(a: Near, b: Near): number {
 function membersOf(search: SearchArguments, hit: LoadedHit, mark: string): [Reply, Reply][] {
   const members: [Reply, Reply][] = [[names.id, bufferOf(hit.key)]];
   if (search.hasScores) members.push([names.score, scoreReply(hit)]);
-  if (search.hasPayloads) members.push([names.payload, null]);
+  if (search.hasPayloads) {
+    members.push([names.payload, hit.payload === undefined ? null : bufferOf(hit.payload)]);
+  }
   if (search.hasSortKeys) {
     const hasKey = search.order !== undefined && hit.rank !== null;
     const text = typeof hit.rank === 'number' ? doubleText(hit.rank) : hit.rank;

@@ -152,11 +152,12 @@ export class Contents {
       yield* this.#seal(this.#writer.segment);
     }
     const writer = this.#writer ?? this.#open();
-    const { key, texts, language } = extract;
+    const { key, texts, language, payload } = extract;
     let outcome: number = texts === undefined ? outcomes.filteredOut : outcomes.indexed;
     try {
       if (texts instanceof SearchError) throw texts;
-      if (texts) yield* writer.write(yield* valuesOf(this.#options.definition, texts), language);
+      const values = texts && (yield* valuesOf(this.#options.definition, texts));
+      if (values) yield* writer.write(values, language, payload);
     } catch (error) {
       if (!(error instanceof SearchError)) throw error;
       this.lastFailure = { key, reason: error.message };

@@ -5,7 +5,9 @@ import { type Bytes, shown } from '../base/bytes.js';
 import { unquoted } from '../base/document.js';
 import { SearchError } from '../base/errors.js';
 import { parseNumber } from '../base/numbers.js';
-import type { Field, IndexDefinition } from '../schema/definition.js';
+import { type Field, type IndexDefinition, isShapeField, typeOf } from '../schema/definition.js';
+import type { Shape } from '../shapes/geometry.js';
+import { parseShape } from '../shapes/well-known-text.js';
 import { vectorOfBytes, vectorsOfJson } from '../vectors/elements.js';
 import type { KeyFacts } from './document-table.js';
 
@@ -18,11 +20,16 @@ export interface Extract extends KeyFacts {
   readonly texts: readonly (readonly Bytes[])[] | SearchError | undefined;
   readonly language: string;
   readonly score: number;
+  readonly payload?: Bytes | undefined;
   readonly byteLength: number;
 }
 
-/** Texts and tags, numbers, longitudes and latitudes in turn, or vectors. */
-export type FieldValues = readonly Bytes[] | readonly number[] | readonly Uint8Array[];
+/** Texts and tags, numbers, longitudes and latitudes in turn, vectors, or a shape. */
+export type FieldValues =
+  | readonly Bytes[]
+  | readonly number[]
+  | readonly Uint8Array[]
+  | readonly Shape[];
 
 const latitudeMax = 85.05112878;
 const valuesPerYield = 1024;
@@ -46,6 +53,10 @@ export function* valuesOf(
       else all.push(given.map((text) => vectorOfBytes(field, text)));
       continue;
     }
+    if (isShapeField(field)) {
+      all.push(yield* shapesOf(field, given, isJson));
+      continue;
+    }
     const values: (Bytes | number)[] = [];
     for (const text of given) {
       if (!isJson) addValue(values, field, text);
@@ -59,7 +70,16 @@ export function* valuesOf(
   );
 }
 
-function scalarOf({ type, name }: Field, json: Bytes): Bytes {
+function* shapesOf(field: Field, given: readonly Bytes[], isJson: boolean): Work<Shape[]> {
+  const [text] = given;
+  if (given.length > 1) throw new SearchError(`The field ${shown(field.name)} has several shapes`);
+  if (text === undefined || (isJson && text === 'null')) return [];
+  yield;
+  return [yield* parseShape(isJson ? scalarOf(field, text) : text)];
+}
+
+function scalarOf(field: Field, json: Bytes): Bytes {
+  const [type, name] = [typeOf(field), field.name];
   const first = json[0]!;
   const isBoolean = first === 't' || first === 'f';
   const isNumber = first === '-' || (first >= '0' && first <= '9');

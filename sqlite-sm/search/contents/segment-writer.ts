@@ -4,13 +4,15 @@ import assert from 'node:assert/strict';
 import type { Work } from '../../base/work.js';
 import { grown } from '../base/arrays.js';
 import type { Bytes } from '../base/bytes.js';
-import type {
-  Field,
-  IndexDefinition,
-  TagField,
-  TextField,
-  VectorField,
+import {
+  type Field,
+  type IndexDefinition,
+  isShapeField,
+  type TagField,
+  type TextField,
+  type VectorField,
 } from '../schema/definition.js';
+import type { Shape } from '../shapes/geometry.js';
 import { lowerCase } from '../text/case.js';
 import { soundOf } from '../text/sounds.js';
 import { hasSlowStemmer, stemOf } from '../text/stems.js';
@@ -24,7 +26,8 @@ import type { Extract, FieldValues } from './field-values.js';
 import { GraphColumn, type GraphsByField } from './graph-column.js';
 import { NumberColumn } from './number-column.js';
 import { allFields, fieldBit, frequencyOf } from './postings.js';
-import { type Segment, segmentDocumentsMax } from './segment.js';
+import { payloadField, type Segment, segmentDocumentsMax } from './segment.js';
+import { ShapeColumn } from './shape-column.js';
 import { tokenBits } from './tokens.js';
 
 /** Strings are sorted by so many of their first bytes. */
@@ -77,13 +80,20 @@ export class SegmentWriter {
   }
 
   /** Writes the fields of the next document. `commit` follows. */
-  *write(all: readonly (FieldValues | undefined)[], language: string): Work {
+  *write(all: readonly (FieldValues | undefined)[], language: string, payload?: Bytes): Work {
     const { fields } = this.#definition;
     assert(all.length === fields.length, 'Each field has its values');
     for (let at = 0; at < fields.length; at++) {
       const [field, values] = [fields[at]!, all[at]];
       if (values === undefined && field.indexesMissing) this.#addTerm(spaces.missing(at), '');
       if (values === undefined || values.length === 0) continue;
+      if (isShapeField(field)) {
+        const { shapes } = this.segment;
+        if (!shapes.has(at)) shapes.set(at, new ShapeColumn());
+        shapes.get(at)!.add(this.#document, values[0] as Shape);
+        yield;
+        continue;
+      }
       if (field.type !== 'TEXT' && field.type !== 'TAG') {
         for (let next = 0; next < values.length; ) {
           next = this.#addNumbers(at, field, values, next);
@@ -102,6 +112,10 @@ export class SegmentWriter {
         }
         if (this.#isPauseDueAfter(text.length)) yield* this.#pause();
       }
+    }
+    if (payload !== undefined) {
+      this.#addSortKey(payloadField, payload);
+      if (this.#isPauseDueAfter(payload.length)) yield* this.#pause();
     }
     while (this.#terms.moveTo(this.segment.postings, this.#document)) yield;
   }

@@ -6,6 +6,7 @@
 //   bitmaps      common term ─▶ a bit for each document
 //   tokens       document ─▶ its terms in order: for phrases, and to count them out at a removal
 //   numbers      field ─▶ values, by document and sorted
+//   shapes       field ─▶ points and polygons, by document
 //   vectors      field ─▶ vectors, or their nodes in the graph of the field
 //
 // Documents are only appended (segment-writer.ts) and marked as removed. A full segment is sealed,
@@ -15,6 +16,7 @@ import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import type { Work } from '../../base/work.js';
 import { bufferView, PartReader } from '../base/arrays.js';
+import type { Bytes } from '../base/bytes.js';
 import type { IndexDefinition, VectorField } from '../schema/definition.js';
 import { textVersion } from '../text/words.js';
 import { VectorColumn } from '../vectors/column.js';
@@ -24,10 +26,14 @@ import { columns, DocumentTable } from './document-table.js';
 import { GraphColumn, type GraphsByField } from './graph-column.js';
 import { NumberColumn } from './number-column.js';
 import { Postings } from './postings.js';
+import { ShapeColumn } from './shape-column.js';
 import { TermBitmaps } from './term-bitmaps.js';
 import { TokenReader, Tokens, tokenBits, tokenShift } from './tokens.js';
 
 export const segmentDocumentsMax = 65_536;
+
+/** Payloads are stored as the sort keys of this field, which no schema has. */
+export const payloadField = -1;
 
 /** It changes with the parts and with what is indexed. Segments of another format are rebuilt. */
 function formatOf({ isLegacy, lacksExtensions, languageField }: IndexDefinition): string {
@@ -39,6 +45,8 @@ interface Header {
   readonly format: string;
   readonly seed: number;
   readonly numberFields: readonly number[];
+  /** Releases before 0.22.0 have none. */
+  readonly shapeFields?: readonly number[];
   readonly vectorFields: readonly (readonly [
     field: number,
     partCount: number,
@@ -55,6 +63,7 @@ export class Segment {
   tokens = new Tokens();
   /** By field. A sortable text or tag field has the terms of its sort keys here. */
   readonly numbers = new Map<number, NumberColumn>();
+  readonly shapes = new Map<number, ShapeColumn>();
   readonly vectors = new Map<number, VectorColumn | GraphColumn>();
   /** No document is added any more. */
   isSealed = false;
@@ -87,6 +96,7 @@ export class Segment {
     segment.bitmaps = new TermBitmaps(segment.postings, segment.documents.count);
     segment.tokens = Tokens.from(parts);
     for (const field of header.numberFields) segment.numbers.set(field, NumberColumn.from(parts));
+    for (const at of header.shapeFields ?? []) segment.shapes.set(at, ShapeColumn.from(parts));
     for (const [at, partCount, isInGraph] of header.vectorFields) {
       const [field, index] = [definition.fields[at] as VectorField, graphs.get(at)];
       if (!isInGraph) segment.vectors.set(at, VectorColumn.from(field, parts.takeMany(partCount)));
@@ -108,6 +118,7 @@ export class Segment {
     const { documents, dictionary, postings, tokens } = this;
     let bytes = documents.byteLength + dictionary.byteLength + postings.byteLength;
     for (const column of this.numbers.values()) bytes += column.byteLength;
+    for (const column of this.shapes.values()) bytes += column.byteLength;
     for (const column of this.vectors.values()) bytes += column.byteLength;
     return bytes + tokens.byteLength + this.bounds.byteLength + (this.bitmaps?.byteLength ?? 0);
   }
@@ -116,6 +127,12 @@ export class Segment {
     const { documents, tokens } = this;
     const start = document === 0 ? 0 : documents.get(document - 1, columns.tokenEnd);
     return new TokenReader(tokens, start, documents.get(document, columns.tokenEnd));
+  }
+
+  payloadOf(document: number): Bytes | undefined {
+    const column = this.numbers.get(payloadField);
+    const term = column?.values[column.firstOf(document)];
+    return term === undefined ? undefined : this.dictionary.terms.at(term);
   }
 
   /** For a document of a saved segment. Returns false if a graph lacks one of its vectors. */
@@ -145,7 +162,8 @@ export class Segment {
     this.tokens.trim();
     yield;
     const inGraphs = [...this.vectors.values()].filter((each) => each instanceof GraphColumn);
-    for (const part of [this.documents, this.dictionary, ...this.numbers.values(), ...inGraphs]) {
+    const ofFields = [...this.numbers.values(), ...this.shapes.values(), ...inGraphs];
+    for (const part of [this.documents, this.dictionary, ...ofFields]) {
       part.trim();
       yield;
     }
@@ -162,6 +180,7 @@ export class Segment {
       format: this.#format,
       seed: this.#seed,
       numberFields: [...this.numbers.keys()],
+      shapeFields: [...this.shapes.keys()],
       vectorFields: vectors.map(([field, parts]) => [
         field,
         parts.length,
@@ -172,7 +191,7 @@ export class Segment {
       Buffer.from(JSON.stringify(header)),
       ...[this.documents, this.dictionary, this.postings].flatMap((each) => each.parts()),
       ...[this.bounds, this.tokens].flatMap((each) => each.parts()),
-      ...[...this.numbers.values()].flatMap((column) => column.parts()),
+      ...[...this.numbers.values(), ...this.shapes.values()].flatMap((column) => column.parts()),
       ...vectors.flatMap(([, parts]) => parts),
     ];
   }

@@ -18,8 +18,10 @@ import type { StoredDocument } from './stored-document.js';
 const indexedBytesMax = 4 * 1024 * 1024;
 const indexedValuesMax = 65_536;
 const valueBytes = 32;
+/** A payload is stored and compared without a pause. */
+const payloadBytesMax = 64 * 1024;
 
-type Values = Pick<Extract, 'texts' | 'language' | 'score' | 'byteLength'>;
+type Values = Pick<Extract, 'texts' | 'language' | 'score' | 'payload' | 'byteLength'>;
 
 export type Extracted = Extract | LongRead<Extract>;
 
@@ -81,11 +83,13 @@ export class Extractor {
       throw new SearchError('The indexed fields have more than 4 MiB or 65536 values');
     });
     const score = parseNumber(shortValue(document, scoreField));
+    const payload = payloadOf(document, this.#definition);
     return {
       texts,
+      payload,
       language: languageOf(document, this.#definition),
       score: score !== undefined && Number.isFinite(score) ? score : this.#definition.score,
-      byteLength: byteLength + valueBytes * count,
+      byteLength: byteLength + valueBytes * count + (payload?.length ?? 0),
     };
   }
 }
@@ -95,9 +99,16 @@ export function languageOf(document: StoredDocument, definition: IndexDefinition
   return isLanguage(language, definition) ? language : definition.language;
 }
 
+function payloadOf(document: StoredDocument, { payloadField }: IndexDefinition): Bytes | undefined {
+  const value = payloadField === undefined ? undefined : document.read(payloadField)[0];
+  if (value === undefined || (document.isJson && value === 'null')) return undefined;
+  if (value.length > payloadBytesMax) throw new SearchError('The payload has more than 64 KiB');
+  return document.isJson ? unquoted(value) : value;
+}
+
 function extractOf({ key, id, version, slot, expiresMs }: KeyFacts, values: Values): Extract {
-  const { texts, language, score, byteLength } = values;
-  return { key, id, version, slot, expiresMs, texts, language, score, byteLength };
+  const { texts, language, score, payload, byteLength } = values;
+  return { key, id, version, slot, expiresMs, texts, language, score, payload, byteLength };
 }
 
 /** Empty unless the document has it, and it may be a language or a number. */

@@ -33,6 +33,7 @@ import {
 import type { Profile } from './profile.js';
 import { nearDocuments, type Role } from './proximity.js';
 import { rangeTestOf } from './ranges.js';
+import { matchShapes } from './shapes.js';
 
 export interface MatchContext {
   readonly definition: IndexDefinition;
@@ -133,6 +134,8 @@ export class Matcher {
         return yield* this.#matchRange(query, candidates);
       case 'vectorRange':
         return yield* this.#matchVectors(query, candidates ?? firstDocuments(this.count));
+      case 'shape':
+        return yield* matchShapes(this.segment, query, candidates ?? firstDocuments(this.count));
       case 'missing': {
         const term = this.segment.dictionary.find(spaces.missing(query.field), '');
         return this.#documentsOf(term, allFields, candidates);
@@ -167,6 +170,7 @@ export class Matcher {
         return Math.min(total, count);
       }
       // They cost the most for each candidate, so they come last.
+      case 'shape':
       case 'vectorRange':
         return count + 2;
       case 'near':

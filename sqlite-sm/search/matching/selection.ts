@@ -14,6 +14,7 @@ import type { ParsedQuery, Query, VectorRange } from '../query/syntax.js';
 import type { IndexDefinition, VectorField } from '../schema/definition.js';
 import { VectorQuery } from '../vectors/distances.js';
 import { type Documents, filtered } from './document-sets.js';
+import { HammingScorer } from './hamming.js';
 import { type MatchContext, Matcher, matchersOf } from './matcher.js';
 import type { Matches } from './matches.js';
 import { NearestMatches } from './nearest.js';
@@ -31,6 +32,8 @@ export class Selection {
   /** If it returns a score, the caller needs only the number of the matches with a lower one. */
   leastScore: (() => number | undefined) | undefined;
   profile: Profile | undefined;
+  /** For the scorer HAMMING. */
+  payload: Bytes | undefined;
   readonly #scorer: QueryOptions['scorer'] | undefined;
   readonly #keys: ReadonlySet<Bytes> | undefined;
   readonly #terms: ScoredTerms;
@@ -41,7 +44,7 @@ export class Selection {
   readonly #comparers = new Map<VectorQuery, ((key: Bytes) => { compared: number }) | undefined>();
   #hasBegun = false;
   /** That of `run`. */
-  #lastScorer: Scorer | undefined;
+  #lastScorer: Scorer | HammingScorer | undefined;
 
   /** `scorer`: undefined if no scores are needed. `keys`: only these can match. */
   constructor(
@@ -64,7 +67,7 @@ export class Selection {
     this.query = query;
     this.#keys = keys;
     this.#scorer = scorer;
-    const isConstant = scorer === undefined || scorer === 'DOCSCORE';
+    const isConstant = scorer === undefined || scorer === 'DOCSCORE' || scorer === 'HAMMING';
     this.#terms = scoredTerms(isConstant ? none : filter, definition);
     this.#context = { definition, vectorQueries };
     this.#namedRanges = ranges.filter(({ alias }) => alias !== undefined);
@@ -151,7 +154,9 @@ export class Selection {
     const matchers = this.#matchers(view);
     while (this.lacksCounts(counts)) counts = yield* this.nextCounts(view, counts, matchers);
     const scorer =
-      this.#scorer && new Scorer(this.#scorer, this.query.filter, this.#terms, counts ?? []);
+      this.#scorer === 'HAMMING'
+        ? new HammingScorer(this.payload)
+        : this.#scorer && new Scorer(this.#scorer, this.query.filter, this.#terms, counts ?? []);
     this.#lastScorer = scorer;
     const nearest = this.#nearestIn(view);
     yield* this.#match(
@@ -186,7 +191,7 @@ export class Selection {
   *#match(
     view: IndexView,
     matchers: Matcher[],
-    scorer: Scorer | undefined,
+    scorer: Scorer | HammingScorer | undefined,
     onMatches: (matches: Matches) => Work<boolean>,
   ): Work {
     const { filter, nearest } = this.query;

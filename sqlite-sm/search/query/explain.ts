@@ -79,6 +79,8 @@ class Writer {
         const name = this.nameOf(query.field);
         return this.#line(`GEO ${name}:{${center} --> ${decimal(query.meters)} m}`);
       }
+      case 'shape':
+        return this.#line(`GEOSHAPE ${this.nameOf(query.field)}:{${query.relation}}`);
       case 'vectorRange': {
         const text = `Vectors within ${query.radius} in @${this.nameOf(query.field)}`;
         return this.#line(`VECTOR {${text}${yielding(query.alias)}}`);

@@ -2,7 +2,7 @@
 
 import type { Bytes } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';
-import type { Field, IndexDefinition } from '../schema/definition.js';
+import { type Field, type IndexDefinition, typeOf } from '../schema/definition.js';
 import type { Scanner } from './scanner.js';
 
 /** The text fields in which words are looked for. */
@@ -23,6 +23,8 @@ export interface Reference {
   /** In the text of the query. */
   readonly offset: number;
 }
+
+type FieldOf<Type> = Extract<Field, { type: Type extends 'GEOSHAPE' ? 'GEO' : Type }>;
 
 const cache = new WeakMap<IndexDefinition, Fields>();
 
@@ -74,13 +76,13 @@ export class Fields {
   }
 
   /** Undefined in dialect 1 if the field is unknown or has another type. Others throw. */
-  typed<Type extends Field['type']>(
+  typed<Type extends ReturnType<typeof typeOf>>(
     scanner: Scanner,
     { position, offset }: Reference,
     type: Type,
-  ): Extract<Field, { type: Type }> | undefined {
+  ): FieldOf<Type> | undefined {
     const field = position === undefined ? undefined : this.definition.fields[position];
-    if (field?.type === type) return field as Extract<Field, { type: Type }>;
+    if (field !== undefined && typeOf(field) === type) return field as FieldOf<Type>;
     if (scanner.isDialect1) return undefined;
     throw scanner.error(offset, `Expected a ${type} field`);
   }

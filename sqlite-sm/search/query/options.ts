@@ -15,6 +15,7 @@ export const scorers = [
   'TFIDF.DOCNORM',
   'DISMAX',
   'DOCSCORE',
+  'HAMMING',
 ] as const;
 
 /** The first one stands for all others. */

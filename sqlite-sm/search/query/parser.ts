@@ -18,6 +18,7 @@ import type { QueryOptions } from './options.js';
 import { nearEverywhere } from './proximity.js';
 import { readBrackets, readComparison } from './ranges.js';
 import { Scanner } from './scanner.js';
+import { readShapeClause } from './shape-clauses.js';
 import type { ParsedQuery, Query } from './syntax.js';
 import { readTagList } from './tag-list.js';
 import { TextTerms } from './text-terms.js';
@@ -234,7 +235,7 @@ class Parser {
     scanner.expect(':');
     if (references.length > 1) return yield* this.#inFields(references);
     if (scanner.accept('{')) return yield* this.#tags(reference);
-    if (scanner.accept('[')) return this.#brackets(reference);
+    if (scanner.accept('[')) return yield* this.#brackets(reference);
     return (yield* this.#tagLists(reference)) ?? (yield* this.#inFields(references));
   }
 
@@ -256,11 +257,12 @@ class Parser {
     return combined('or', parts);
   }
 
-  #brackets(reference: Reference): Query {
+  *#brackets(reference: Reference): Work<Query> {
     const scanner = this.#scanner;
     const isVector = !scanner.isDialect1 && scanner.acceptKeyword('VECTOR_RANGE');
     if (isVector) return this.#vectors.readRange(reference);
-    return readBrackets(scanner, this.#fields, reference);
+    const shape = yield* readShapeClause(scanner, this.#fields, reference);
+    return shape ?? readBrackets(scanner, this.#fields, reference);
   }
 
   *#inFields(references: readonly Reference[]): Work<Query | undefined> {

@@ -12,6 +12,7 @@ const parameterBytesMax = 1024 * 1024;
 export const itemCountMax = 10_000;
 /** Each pattern has a table, and may be compared with all words or tags of the index. */
 const patternCountMax = 256;
+const shapeCountMax = 16;
 /** The work between two pauses, in bytes that are read. An item counts as `itemBytes` more. */
 const pauseBytes = 4096;
 const itemBytes = 64;
@@ -49,6 +50,7 @@ export class Scanner {
   #parameterBytes = 0;
   #itemCount = 0;
   #patternCount = 0;
+  #shapeCount = 0;
   #pauseAt = pauseBytes;
 
   constructor(text: Bytes, options: QueryOptions, isLegacy: boolean) {
@@ -213,6 +215,12 @@ export class Scanner {
   countPattern(): void {
     if (++this.#patternCount > patternCountMax) {
       throw new SearchError(`A query is limited to ${patternCountMax} patterns`);
+    }
+  }
+
+  countShape(): void {
+    if (++this.#shapeCount > shapeCountMax) {
+      throw new SearchError(`A query is limited to ${shapeCountMax} shapes`);
     }
   }
 

@@ -2,6 +2,8 @@
 // in which they are indexed. A `field` is a position in `IndexDefinition.fields`.
 
 import type { Bytes } from '../base/bytes.js';
+import type { Shape } from '../shapes/geometry.js';
+import type { Relation } from '../shapes/relations.js';
 
 export interface ParsedQuery {
   readonly filter: Query;
@@ -33,6 +35,7 @@ export type Query =
   | Term
   | Range
   | Circle
+  | ShapeQuery
   | VectorRange
   /** The document has no value for the field. */
   | { readonly kind: 'missing'; readonly field: number };
@@ -100,6 +103,14 @@ export interface Circle {
   readonly longitude: number;
   readonly latitude: number;
   readonly meters: number;
+}
+
+/** The shape of a document has this relation to `shape`. */
+export interface ShapeQuery {
+  readonly kind: 'shape';
+  readonly field: number;
+  readonly relation: Relation;
+  readonly shape: Shape;
 }
 
 export interface VectorRange {

@@ -15,7 +15,7 @@ const textFieldCountMax = 128;
 
 /** In the order of FT.INFO. */
 const flags = ['NOFREQS', 'NOFIELDS', 'NOOFFSETS', 'NOHL', 'MAXTEXTFIELDS'];
-const unsupportedOptions = ['TEMPORARY', 'PAYLOAD_FIELD', 'SKIPINITIALSCAN'];
+const unsupportedOptions = ['TEMPORARY', 'SKIPINITIALSCAN'];
 
 /** `args` is positioned behind the name of the index. The expression of FILTER is not checked. */
 export function parseCreate(args: Arguments): IndexDefinition {
@@ -32,9 +32,10 @@ export function parseCreate(args: Arguments): IndexDefinition {
     if (rest.isAtEnd) throw new SearchError('No schema found');
     readOption(rest, definition);
   }
-  const { keyType, languageField, scoreField } = definition;
+  const { keyType, languageField, scoreField, payloadField } = definition;
   if (languageField !== undefined) checkIdentifier(languageField, 'LANGUAGE_FIELD', keyType);
   if (scoreField !== undefined) checkIdentifier(scoreField, 'SCORE_FIELD', keyType);
+  if (payloadField !== undefined) checkIdentifier(payloadField, 'PAYLOAD_FIELD', keyType);
   return { ...definition, fields: readFields(rest, definition) };
 }
 
@@ -80,6 +81,7 @@ function readOption(args: Arguments, definition: Writable<IndexDefinition>): voi
   } else if (args.accept('FILTER')) definition.filter = args.take('FILTER');
   else if (args.accept('LANGUAGE_FIELD')) definition.languageField = args.take('LANGUAGE_FIELD');
   else if (args.accept('SCORE_FIELD')) definition.scoreField = args.take('SCORE_FIELD');
+  else if (args.accept('PAYLOAD_FIELD')) definition.payloadField = args.take('PAYLOAD_FIELD');
   else if (args.accept('STOPWORDS')) {
     definition.stopWords = [...new Set(args.list('STOPWORDS').map(normalWord))];
   } else throw new SearchError(`Unknown argument \`${shown(args.take(keyword))}\``);
@@ -121,5 +123,6 @@ function limited(args: Arguments, bytesLeft: number): Arguments {
 function givenBytes(definition: IndexDefinition): number {
   const { prefixes, filter, languageField, scoreField, stopWords = [], fields } = definition;
   const names = fields.flatMap(({ identifier, name }) => [...new Set([identifier, name])]);
-  return [...prefixes, filter, languageField, scoreField, ...stopWords, ...names].join('').length;
+  const options = [filter, languageField, scoreField, definition.payloadField];
+  return [...prefixes, ...options, ...stopWords, ...names].join('').length;
 }

@@ -1,7 +1,7 @@
 // The definition of an index. Its JSON is stored in the state, so the names of its members stay.
 
 import type { Features } from '../../base/versions.js';
-import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
+import type { CatalogEntry, FeatureMarks } from '../../keyspace/group-state/index-catalog.js';
 import type { Bytes } from '../base/bytes.js';
 import { languages } from '../text/stems.js';
 import type { TagOptions } from '../text/tags.js';
@@ -19,6 +19,8 @@ export interface IndexDefinition {
   /** From 0 to 1. It multiplies the scores of a document. */
   readonly score: number;
   readonly scoreField?: Bytes;
+  /** @internal The identifier of the value for WITHPAYLOADS and the scorer HAMMING. */
+  readonly payloadField?: Bytes;
   /** In lower case. Left out: the default ones. */
   readonly stopWords?: readonly Bytes[];
   /** Flags of FT.CREATE, for FT.INFO. */
@@ -43,11 +45,22 @@ export function definitionAt(entry: CatalogEntry, features: Features): IndexDefi
   return features.correctedSearch ? older : { ...older, isLegacy: true };
 }
 
-/** Whether only a group with the feature `extendedSearch` can have such an index. */
-export function needsExtensions({ language, fields }: IndexDefinition): boolean {
-  return (
-    !languages.has(language) || fields.some((field) => 'phonetic' in field || 'vamana' in field)
-  );
+/** The features that a group needs for such an index. */
+export function featureMarksOf(definition: IndexDefinition): FeatureMarks {
+  const { language, fields, payloadField } = definition;
+  const isExtended =
+    !languages.has(language) || fields.some((field) => 'phonetic' in field || 'vamana' in field);
+  const hasShapesOrPayloads = payloadField !== undefined || fields.some(isShapeField);
+  return { ...(isExtended && { isExtended }), ...(hasShapesOrPayloads && { hasShapesOrPayloads }) };
+}
+
+export function isShapeField(field: Field): boolean {
+  return field.type === 'GEO' && field.isShape === true;
+}
+
+/** The type as clients name it. */
+export function typeOf(field: Field): Field['type'] | 'GEOSHAPE' {
+  return isShapeField(field) ? 'GEOSHAPE' : field.type;
 }
 
 export type Field = TextField | TagField | NumericField | GeoField | VectorField;
@@ -87,6 +100,8 @@ export interface NumericField extends CommonField {
 
 export interface GeoField extends CommonField {
   readonly type: 'GEO';
+  /** @internal GEOSHAPE FLAT. A type of its own would break programs that switch on `type`. */
+  readonly isShape?: true;
 }
 
 export interface VectorField extends CommonField {

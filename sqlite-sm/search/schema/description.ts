@@ -3,7 +3,13 @@
 
 import { byProtocol, double, mapReply, type Reply } from '../../../resp/internal.js';
 import { type Bytes, bufferOf } from '../base/bytes.js';
-import type { Field, IndexDefinition, VectorField } from './definition.js';
+import {
+  type Field,
+  type IndexDefinition,
+  isShapeField,
+  typeOf,
+  type VectorField,
+} from './definition.js';
 import { type FlagMembers, fieldFlags } from './field-arguments.js';
 
 type Pair = [string, Reply];
@@ -36,6 +42,7 @@ function describeKeys(definition: IndexDefinition): Pair[] {
     ...ifGiven('language_field', languageField),
     ['default_score', double(score)],
     ...ifGiven('score_field', scoreField),
+    ...ifGiven('payload_field', definition.payloadField),
   ];
 }
 
@@ -47,11 +54,12 @@ function describeField(field: Field): Reply {
   const pairs: Pair[] = [
     ['identifier', bufferOf(field.identifier)],
     ['attribute', bufferOf(field.name)],
-    ['type', field.type],
+    ['type', typeOf(field)],
   ];
   if (field.type === 'TEXT') pairs.push(['WEIGHT', double(field.weight)]);
   else if (field.type === 'TAG') pairs.push(['SEPARATOR', bufferOf(field.separator)]);
   else if (field.type === 'VECTOR') pairs.push(...describeVector(field));
+  else if (isShapeField(field)) pairs.push(['coord_system', 'FLAT']);
   const members: FlagMembers = field;
   const flags = Object.entries(fieldFlags).flatMap(([flag, member]) =>
     members[member] ? [flag] : [],

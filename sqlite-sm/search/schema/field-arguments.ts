@@ -8,7 +8,7 @@ import { type Arguments, badArguments, outOfBounds } from '../base/arguments.js'
 import { type Bytes, shown } from '../base/bytes.js';
 import { SearchError, unsupported } from '../base/errors.js';
 import { phoneticMatchers } from '../text/sounds.js';
-import type { Field, IndexDefinition, TagField, TextField } from './definition.js';
+import type { Field, IndexDefinition, TagField, TextField, typeOf } from './definition.js';
 import { readVectorAttributes } from './vector-arguments.js';
 
 export type Writable<Type> = { -readonly [Key in keyof Type]: Type[Key] };
@@ -32,11 +32,12 @@ export type FlagMembers = { [Member in (typeof fieldFlags)[Flag]]?: true };
 
 const scalarFlags: readonly Flag[] = ['SORTABLE', 'UNF', 'NOINDEX', 'INDEXMISSING'];
 const stringFlags: readonly Flag[] = [...scalarFlags, 'WITHSUFFIXTRIE', 'INDEXEMPTY'];
-const flagsByType: Readonly<Record<Field['type'], readonly Flag[]>> = {
+const flagsByType: Readonly<Record<ReturnType<typeof typeOf>, readonly Flag[]>> = {
   TEXT: [...stringFlags, 'NOSTEM'],
   TAG: [...stringFlags, 'CASESENSITIVE'],
   NUMERIC: scalarFlags,
   GEO: scalarFlags,
+  GEOSHAPE: ['NOINDEX', 'INDEXMISSING'],
   VECTOR: ['INDEXMISSING'],
 };
 
@@ -72,7 +73,10 @@ export function readField(args: Arguments, keyType: KeyType): Field {
     const attributes = readVectorAttributes(args);
     return { ...names, type: 'VECTOR', ...attributes, ...readFlags(args, 'VECTOR', flags) };
   }
-  if (args.accept('GEOSHAPE')) throw unsupported('GEOSHAPE');
+  if (args.accept('GEOSHAPE')) {
+    if (!args.accept('FLAT')) throw unsupported('GEOSHAPE without FLAT');
+    return { ...names, type: 'GEO', isShape: true, ...readFlags(args, 'GEOSHAPE', flags) };
+  }
   throw new SearchError(`Invalid field type for field \`${shown(name)}\``);
 }
 
@@ -88,20 +92,26 @@ export function checkIdentifier(identifier: Bytes, name: Bytes, keyType: KeyType
 }
 
 /** The regular expressions of all paths share the budget for reading one document. */
-export function checkPaths({ keyType, fields, languageField, scoreField }: IndexDefinition): void {
+export function checkPaths(definition: IndexDefinition): void {
+  const { keyType, fields, languageField, scoreField, payloadField } = definition;
   if (keyType !== 'JSON') return;
   try {
     checkPatterns([
       ...fields.map((each) => each.identifier),
       languageField ?? '',
       scoreField ?? '',
+      payloadField ?? '',
     ]);
   } catch (error) {
     throw error instanceof JsonError ? new SearchError(error.message) : error;
   }
 }
 
-function readFlags(args: Arguments, type: Field['type'], flags: FlagMembers): FlagMembers {
+function readFlags(
+  args: Arguments,
+  type: keyof typeof flagsByType,
+  flags: FlagMembers,
+): FlagMembers {
   for (;;) {
     const flag = flagsByType[type].find((each) => args.accept(each));
     if (flag === undefined) return flags;

@@ -1,7 +1,13 @@
 // The inverse of `parseCreate`, for creating an index again from its stored definition.
 
 import type { Bytes } from '../base/bytes.js';
-import type { Field, IndexDefinition, VectorField } from './definition.js';
+import {
+  type Field,
+  type IndexDefinition,
+  isShapeField,
+  typeOf,
+  type VectorField,
+} from './definition.js';
 import { type FlagMembers, fieldFlags } from './field-arguments.js';
 
 /** The arguments of FT.CREATE behind the name. Equal definitions give the same ones. */
@@ -19,6 +25,7 @@ export function argumentsOfDefinition(definition: IndexDefinition): Bytes[] {
     ...ifGiven('FILTER', definition.filter),
     ...ifGiven('LANGUAGE_FIELD', definition.languageField),
     ...ifGiven('SCORE_FIELD', definition.scoreField),
+    ...ifGiven('PAYLOAD_FIELD', definition.payloadField),
     ...(stopWords === undefined ? [] : ['STOPWORDS', ...counted(stopWords)]),
     ...options,
     'SCHEMA',
@@ -28,11 +35,12 @@ export function argumentsOfDefinition(definition: IndexDefinition): Bytes[] {
 
 function fieldArguments(field: Field): Bytes[] {
   const { identifier, name, type } = field;
-  const args = name === identifier ? [identifier, type] : [identifier, 'AS', name, type];
+  const args = [identifier, ...(name === identifier ? [] : ['AS', name]), typeOf(field)];
   if (type === 'TEXT')
     args.push('WEIGHT', `${field.weight}`, ...ifGiven('PHONETIC', field.phonetic));
   else if (type === 'TAG' && field.separator !== '') args.push('SEPARATOR', field.separator);
   else if (type === 'VECTOR') args.push(...vectorArguments(field));
+  else if (isShapeField(field)) args.push('FLAT');
   const members: FlagMembers = field;
   for (const [flag, member] of Object.entries(fieldFlags)) if (members[member]) args.push(flag);
   return args;

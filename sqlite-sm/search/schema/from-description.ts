@@ -78,6 +78,7 @@ function fieldArguments(description: readonly unknown[]): Bytes[] {
   const args = name === identifier ? [identifier, type] : [identifier, 'AS', name, type];
   if (type === 'TEXT') args.push('WEIGHT', textIn(pairs, 'weight'));
   else if (type === 'VECTOR') args.push(...vectorArguments(pairs, name));
+  else if (type === 'GEOSHAPE') args.push(textIn(pairs, 'coord_system'));
   else if (type === 'TAG') {
     // Tags of JSON documents have none by default.
     const separator = textIn(pairs, 'separator');

@@ -193,7 +193,7 @@ describe('FT.HYBRID', () => {
     ['VSIM @v $q', /^Unknown argument `VSIM`/],
     ['SEARCH a SEARCH b VSIM @v $q', /^Unknown argument `SEARCH`/],
     ['SEARCH a SCORER 4 BM25 1.5 0.8 VSIM @v $q', /^SCORER with parameters is not supported/],
-    ['SEARCH a SCORER HAMMING VSIM @v $q', /^SCORER HAMMING is not supported/],
+    ['SEARCH a SCORER CUSTOM VSIM @v $q', /^SCORER CUSTOM is not supported/],
     ['SEARCH *=>[KNN\t1\t@v\t$q] VSIM @v $q', /^KNN in SEARCH or FILTER .* not supported/],
     [`${plain} FILTER @v:[VECTOR_RANGE\t1\t$q]=>{$yield_distance_as:d}`, /AS in FT.HYBRID is not/],
     ['SEARCH a VSIM @n $q', /^Unknown VECTOR field `n`/],

@@ -46,6 +46,8 @@ export function matches(query: Query, definition: IndexDefinition, document: Doc
   const holds = (part: Query) => matches(part, definition, document);
   const valuesAt = (position: number) => valuesOf(definition.fields[position]!, document);
   switch (query.kind) {
+    case 'shape':
+      throw new Error('The model has no shapes');
     case 'all':
     case 'optional':
       return true;

@@ -107,10 +107,10 @@ describe('The arguments of FT.CREATE', () => {
     ['SCORE 2 SCHEMA t TEXT', /^Invalid score/],
     ['LANGUAGE yiddish SCHEMA t TEXT', /`yiddish` is not supported/],
     ['TEMPORARY 5 SCHEMA t TEXT', /^TEMPORARY is not supported/],
-    ['PAYLOAD_FIELD p SCHEMA t TEXT', /^PAYLOAD_FIELD is not supported/],
+    ['ON JSON PAYLOAD_FIELD $[ SCHEMA t TEXT', /^Invalid JSONPath .*PAYLOAD_FIELD/],
     ['SKIPINITIALSCAN SCHEMA t TEXT', /^SKIPINITIALSCAN is not supported/],
     ['SCHEMA t TEXT NOSTEM PHONETIC dm:xx WEIGHT 2', /The matchers are dm:en/],
-    ['SCHEMA t GEOSHAPE', /^GEOSHAPE is not supported/],
+    ['SCHEMA t GEOSHAPE', /^GEOSHAPE without FLAT is not supported/],
     [`SCHEMA v VECTOR SVS-VAMANA 8 ${vector} REDUCE 2`, /needs COMPRESSION/],
     ['SCHEMA t', /^Field `t` does not have a type/],
     ['SCHEMA t BLOB', /^Invalid field type for field `t`/],
@@ -181,6 +181,7 @@ describe('The description of an index', () => {
       everything,
       `SCHEMA v VECTOR SVS-VAMANA 8 ${vector} SEARCH_WINDOW_SIZE 40`,
       `STOPWORDS 0 SCHEMA SORTABLE VECTOR FLAT 6 ${vector}`,
+      'PAYLOAD_FIELD p SCHEMA s GEOSHAPE FLAT INDEXMISSING',
     ]) {
       const original = definitionOf(args);
       assert.deepEqual(definitionOf(createArgumentsOf(info(original, 2))), original);
@@ -202,8 +203,7 @@ describe('The description of an index', () => {
     const imported = (reply: unknown) => () => definitionOf(createArgumentsOf(reply));
     refuses(imported(described('VECTOR')), /does not describe the vector field `f`/);
     refuses(imported(described('GEO FAST')), /unknown flag `FAST`/);
-    refuses(imported(described('GEOSHAPE coord_system FLAT')), /^GEOSHAPE is not supported/);
-    refuses(imported(described('GEO', ['payload_field', 'p'])), /^PAYLOAD_FIELD is not/);
+    refuses(imported(described('GEOSHAPE coord_system SPHERICAL')), /^GEOSHAPE without FLAT/);
     refuses(imported(['index_name', 'i']), /no valid index_definition/);
     refuses(imported(null), /no valid/);
   });

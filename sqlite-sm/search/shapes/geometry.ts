@@ -1,0 +1,119 @@
+// Points and polygons in a plane. All tests use only comparisons and an exact orientation, so no
+// rounding error decides whether a point is on an edge.
+
+import { lazyPackage } from '../../base/lazy-package.js';
+import type { Work } from '../../base/work.js';
+
+export interface Point {
+  readonly x: number;
+  readonly y: number;
+}
+
+/** Its first point is not repeated at the end. The interior is to the left of each edge. */
+export type Ring = readonly Point[];
+
+/** The outline and then the holes. No two rings touch. A point is a single ring of one point. */
+export type Shape = readonly Ring[];
+
+/** It includes `start`, but not `end`, so each point of a ring is on exactly one edge. */
+export interface Edge {
+  /** The start of the edge before it. */
+  readonly previous: Point;
+  readonly start: Point;
+  readonly end: Point;
+}
+
+export type Box = readonly [left: number, bottom: number, right: number, top: number];
+
+/** The exact test of two nearly parallel edges takes up to a microsecond. */
+const pairsPerYield = 1024;
+
+const load = lazyPackage<typeof import('robust-predicates')>('robust-predicates', 'orient2d');
+
+/** 1 if the point is to the left of the line, -1 if it is to the right, and 0 if it is on it. */
+export function sideOf(from: Point, to: Point, { x, y }: Point): number {
+  // The library's y axis points down.
+  return Math.sign(load().orient2d(to.x, to.y, from.x, from.y, x, y));
+}
+
+export function isSamePoint(one: Point, other: Point): boolean {
+  return one.x === other.x && one.y === other.y;
+}
+
+export function isPoint([outline]: Shape): boolean {
+  return outline!.length === 1;
+}
+
+export function boxOf([outline]: Shape): Box {
+  const [xs, ys] = [outline!.map(({ x }) => x), outline!.map(({ y }) => y)];
+  return [Math.min(...xs), Math.min(...ys), Math.max(...xs), Math.max(...ys)];
+}
+
+export function edgesOf(polygon: Shape): Edge[] {
+  const edges: Edge[] = [];
+  for (const ring of polygon) {
+    for (let at = 0; at < ring.length; at++) {
+      const end = ring[(at + 1) % ring.length]!;
+      edges.push({ previous: ring.at(at - 1)!, start: ring[at]!, end });
+    }
+  }
+  return edges;
+}
+
+export function isOnEdge(point: Point, { start, end }: Edge): boolean {
+  const isInBox = boxesMeet(point, point, start, end);
+  return isInBox && !isSamePoint(point, end) && sideOf(start, end, point) === 0;
+}
+
+/** Whether they have one common point, which is an end of neither. */
+export function cross(one: Edge, other: Edge): boolean {
+  return separatesEnds(one, other) && separatesEnds(other, one);
+}
+
+export function meet(one: Edge, other: Edge): boolean {
+  return isOnEdge(one.start, other) || isOnEdge(other.start, one) || cross(one, other);
+}
+
+function separatesEnds({ start, end }: Edge, other: Edge): boolean {
+  return sideOf(start, end, other.start) * sideOf(start, end, other.end) < 0;
+}
+
+/** For the box with the corners `a` and `b`, and that with `c` and `d`. */
+function boxesMeet(a: Point, b: Point, c: Point, d: Point): boolean {
+  return (
+    Math.min(a.x, b.x) <= Math.max(c.x, d.x) &&
+    Math.min(c.x, d.x) <= Math.max(a.x, b.x) &&
+    Math.min(a.y, b.y) <= Math.max(c.y, d.y) &&
+    Math.min(c.y, d.y) <= Math.max(a.y, b.y)
+  );
+}
+
+/** Whether the test holds for an edge of each list. It is only called if their boxes meet. */
+export function* somePair(
+  edges: readonly Edge[],
+  others: readonly Edge[],
+  test: (edge: Edge, other: Edge) => boolean,
+): Work<boolean> {
+  let count = 0;
+  for (const [at, edge] of edges.entries()) {
+    // Within one list, each pair is tested once.
+    for (let next = edges === others ? at + 1 : 0; next < others.length; next++) {
+      const other = others[next]!;
+      if (boxesMeet(edge.start, edge.end, other.start, other.end) && test(edge, other)) return true;
+      if (++count % pairsPerYield === 0) yield;
+    }
+  }
+  return false;
+}
+
+/** Counts how often a ray from the point to the right crosses the edges. */
+export function locate(point: Point, edges: readonly Edge[]): 'inside' | 'boundary' | 'outside' {
+  let isInside = false;
+  for (const edge of edges) {
+    if (isOnEdge(point, edge)) return 'boundary';
+    const [startsAbove, endsAbove] = [edge.start.y > point.y, edge.end.y > point.y];
+    if (startsAbove === endsAbove) continue;
+    if (sideOf(edge.start, edge.end, point) === (endsAbove ? 1 : -1)) isInside = !isInside;
+  }
+  return isInside ? 'inside' : 'outside';
+}
