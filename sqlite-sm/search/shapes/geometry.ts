@@ -23,6 +23,8 @@ export interface Edge {
   readonly end: Point;
 }
 
+type PairTest = (edge: Edge, other: Edge) => boolean;
+
 export type Box = readonly [left: number, bottom: number, right: number, top: number];
 
 /** The exact test of two nearly parallel edges takes up to a microsecond. */
@@ -49,6 +51,7 @@ export function boxOf([outline]: Shape): Box {
   return [Math.min(...xs), Math.min(...ys), Math.max(...xs), Math.max(...ys)];
 }
 
+/** Sorted by their left ends, as `sweep` and `locate` need them. */
 export function edgesOf(polygon: Shape): Edge[] {
   const edges: Edge[] = [];
   for (const ring of polygon) {
@@ -57,7 +60,11 @@ export function edgesOf(polygon: Shape): Edge[] {
       edges.push({ previous: ring.at(at - 1)!, start: ring[at]!, end });
     }
   }
-  return edges;
+  return edges.sort((one, other) => leftOf(one) - leftOf(other));
+}
+
+function leftOf({ start, end }: Edge): number {
+  return Math.min(start.x, end.x);
 }
 
 export function isOnEdge(point: Point, { start, end }: Edge): boolean {
@@ -88,16 +95,31 @@ function boxesMeet(a: Point, b: Point, c: Point, d: Point): boolean {
   );
 }
 
-/** Whether the test holds for an edge of each list. It is only called if their boxes meet. */
+/**
+ * Whether the test, which must not depend on the order of its arguments, holds for two edges of
+ * the list. It is only called if their boxes meet.
+ */
+export function somePairOf(edges: readonly Edge[], test: PairTest): Work<boolean> {
+  return sweep(edges, edges, (edge, other) => edge !== other && test(edge, other));
+}
+
+/** The same for an edge of each list, in this order. */
 export function* somePair(
   edges: readonly Edge[],
   others: readonly Edge[],
-  test: (edge: Edge, other: Edge) => boolean,
+  test: PairTest,
 ): Work<boolean> {
-  let count = 0;
-  for (const [at, edge] of edges.entries()) {
-    // Within one list, each pair is tested once.
-    for (let next = edges === others ? at + 1 : 0; next < others.length; next++) {
+  if (yield* sweep(edges, others, test)) return true;
+  return yield* sweep(others, edges, (other, edge) => test(edge, other));
+}
+
+/** Tests each edge with those of `others` whose left end is within its range of x. */
+function* sweep(edges: readonly Edge[], others: readonly Edge[], test: PairTest): Work<boolean> {
+  let [first, count] = [0, 0];
+  for (const edge of edges) {
+    while (first < others.length && leftOf(others[first]!) < leftOf(edge)) first++;
+    const right = Math.max(edge.start.x, edge.end.x);
+    for (let next = first; next < others.length && leftOf(others[next]!) <= right; next++) {
       const other = others[next]!;
       if (boxesMeet(edge.start, edge.end, other.start, other.end) && test(edge, other)) return true;
       if (++count % pairsPerYield === 0) yield;
@@ -106,14 +128,15 @@ export function* somePair(
   return false;
 }
 
-/** Counts how often a ray from the point to the right crosses the edges. */
+/** Counts how often a ray from the point to the left crosses the edges. */
 export function locate(point: Point, edges: readonly Edge[]): 'inside' | 'boundary' | 'outside' {
   let isInside = false;
   for (const edge of edges) {
+    if (leftOf(edge) > point.x) break;
     if (isOnEdge(point, edge)) return 'boundary';
-    const [startsAbove, endsAbove] = [edge.start.y > point.y, edge.end.y > point.y];
-    if (startsAbove === endsAbove) continue;
-    if (sideOf(edge.start, edge.end, point) === (endsAbove ? 1 : -1)) isInside = !isInside;
+    const endsAbove = edge.end.y > point.y;
+    if (edge.start.y > point.y === endsAbove) continue;
+    if (sideOf(edge.start, edge.end, point) === (endsAbove ? -1 : 1)) isInside = !isInside;
   }
   return isInside ? 'inside' : 'outside';
 }

@@ -20,39 +20,55 @@ export const relations = ['WITHIN', 'CONTAINS', 'INTERSECTS', 'DISJOINT'] as con
 
 export type Relation = (typeof relations)[number];
 
-export function* holds(shape: Shape, relation: Relation, other: Shape): Work<boolean> {
+/** A query compares its shape with many others, and sorts its edges only once. */
+interface PreparedShape {
+  readonly rings: Shape;
+  readonly edges: readonly Edge[];
+}
+
+export function prepare(rings: Shape): PreparedShape {
+  return { rings, edges: edgesOf(rings) };
+}
+
+export function* holds(
+  shape: PreparedShape,
+  relation: Relation,
+  other: PreparedShape,
+): Work<boolean> {
   if (relation === 'WITHIN') return yield* isWithin(shape, other);
   if (relation === 'CONTAINS') return yield* isWithin(other, shape);
   return (yield* intersect(shape, other)) === (relation === 'INTERSECTS');
 }
 
-/** Where the first point of `shape` is. */
-function locateIn([outline]: Shape, other: Shape): ReturnType<typeof locate> {
-  if (!isPoint(other)) return locate(outline![0]!, edgesOf(other));
-  return isSamePoint(outline![0]!, other[0]![0]!) ? 'inside' : 'outside';
+/** Where the first point of a shape is. */
+function locateIn(
+  { rings: [outline] }: PreparedShape,
+  other: PreparedShape,
+): ReturnType<typeof locate> {
+  if (!isPoint(other.rings)) return locate(outline![0]!, other.edges);
+  return isSamePoint(outline![0]!, other.rings[0]![0]!) ? 'inside' : 'outside';
 }
 
-function* intersect(one: Shape, other: Shape): Work<boolean> {
+function* intersect(one: PreparedShape, other: PreparedShape): Work<boolean> {
   if (locateIn(one, other) !== 'outside' || locateIn(other, one) !== 'outside') return true;
-  if (isPoint(one) || isPoint(other)) return false;
-  return yield* somePair(edgesOf(one), edgesOf(other), meet);
+  if (isPoint(one.rings) || isPoint(other.rings)) return false;
+  return yield* somePair(one.edges, other.edges, meet);
 }
 
 /** A polygon may touch the boundary of `outer`, but a point may not. */
-function* isWithin(inner: Shape, outer: Shape): Work<boolean> {
-  if (isPoint(inner)) return locateIn(inner, outer) === 'inside';
-  if (isPoint(outer)) return false;
-  const [innerEdges, outerEdges] = [edgesOf(inner), edgesOf(outer)];
+function* isWithin(inner: PreparedShape, outer: PreparedShape): Work<boolean> {
+  if (isPoint(inner.rings)) return locateIn(inner, outer) === 'inside';
+  if (isPoint(outer.rings)) return false;
   // A ring that does not meet the other boundary is wholly on the side of its first point.
-  for (const [first] of inner) {
-    if (locate(first!, outerEdges) === 'outside') return false;
+  for (const [first] of inner.rings) {
+    if (locate(first!, outer.edges) === 'outside') return false;
     yield;
   }
-  for (const [first] of outer) {
-    if (locate(first!, innerEdges) === 'inside') return false;
+  for (const [first] of outer.rings) {
+    if (locate(first!, inner.edges) === 'inside') return false;
     yield;
   }
-  return !(yield* somePair(innerEdges, outerEdges, sticksOut));
+  return !(yield* somePair(inner.edges, outer.edges, sticksOut));
 }
 
 /**

@@ -13,10 +13,10 @@ import {
   type Ring,
   type Shape,
   sideOf,
-  somePair,
+  somePairOf,
 } from './geometry.js';
 
-/** Validating a polygon takes quadratic time. */
+/** Validating a polygon with long edges takes quadratic time. */
 const pointsMax = 4096;
 const textBytesMax = 256 * 1024;
 /** Within these, orientations neither overflow nor underflow. */
@@ -91,8 +91,7 @@ function* readRing(tokens: Tokens): Work<Ring> {
 }
 
 function* polygonOf(rings: readonly Ring[]): Work<Shape> {
-  const edges = edgesOf(rings);
-  if (yield* somePair(edges, edges, meet)) throw invalid('its edges cross or touch');
+  if (yield* somePairOf(edgesOf(rings), meet)) throw invalid('its edges cross or touch');
   const byRing = rings.map((ring) => edgesOf([ring]));
   for (let hole = 1; hole < rings.length; hole++) {
     const isIn = (at: number) => locate(rings[hole]![0]!, byRing[at]!) === 'inside';

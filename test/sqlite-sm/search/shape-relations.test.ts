@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { finish } from '../../../sqlite-sm/base/work.js';
-import { holds, relations } from '../../../sqlite-sm/search/shapes/relations.js';
+import { holds, prepare, relations } from '../../../sqlite-sm/search/shapes/relations.js';
 import { parseShape } from '../../../sqlite-sm/search/shapes/well-known-text.js';
 
 const parsed = (text: string) => finish(parseShape(text));
@@ -37,7 +37,7 @@ describe('Relations of shapes', () => {
     ['an edge that touches a notch', polygon('(0 5, 10 5, 5 0)'), notched, 'WITHIN,INTERSECTS'],
   ] as const) {
     it(`hold for ${what}`, () => {
-      const [a, b] = [parsed(one), parsed(other)];
+      const [a, b] = [prepare(parsed(one)), prepare(parsed(other))];
       assert.equal(String(relations.filter((each) => finish(holds(a, each, b)))), expected);
       assert.equal(finish(holds(b, 'CONTAINS', a)), expected.includes('WITHIN'));
       assert.equal(finish(holds(b, 'DISJOINT', a)), expected === 'DISJOINT');
@@ -68,7 +68,9 @@ describe('The text of a shape', () => {
     it(`is refused: ${text.slice(0, 60).trim()}`, () => assert.throws(() => parsed(text), reason));
   }
 
-  it('is validated with pauses', () => {
-    assert([...parseShape(parabola(4096))].length > 4096);
+  it('is validated in few steps, or with many pauses if its edges are long', () => {
+    assert([...parseShape(parabola(4096))].length < 100);
+    const zigzag = Array.from({ length: 2000 }, (_, at) => `${at % 2} ${at}`);
+    assert([...parseShape(polygon(`(-1 0, ${zigzag}, -1 2000)`))].length > 1000);
   });
 });
