@@ -82,7 +82,10 @@ function changedEntries(
   if (known === undefined) return indexChanged;
   if (change.kind === 'drop') return entries.filter((each) => each !== known);
   if (change.kind === 'alter') {
-    const altered = { ...known, id: change.newId, definition: change.definition, ...mark };
+    // The marks get the order that `create` gives them, because a restore compares the JSON.
+    const { hasShapesOrPayloads: kept, ...rest } = known;
+    const marks = { ...mark, ...(kept && { hasShapesOrPayloads: kept }) };
+    const altered = { ...rest, id: change.newId, definition: change.definition, ...marks };
     return entries.with(entries.indexOf(known), altered);
   }
   const { kind, alias } = change;
