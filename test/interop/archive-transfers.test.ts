@@ -5,8 +5,8 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
-import Database from 'better-sqlite3';
 import calculateSlot from 'cluster-key-slot';
+import { Sqlite } from '../../sqlite-sm/storage/driver.js';
 import { buildPastCluster } from '../../src/cli/history/index.js';
 import { Progress } from '../../src/cli/progress.js';
 import { archiveReaches, holtExits } from './archived.js';
@@ -138,7 +138,7 @@ describe('The archive of a cluster that was lost during transfers', function () 
       });
       if (reachedMs !== ms) assert(reachedMs < ms && /stepped back/.test(warnings.join()));
       const rows = groups.flatMap(({ files, at }) => {
-        const database = new Database(join(files, 'data.db'), { readonly: true });
+        const database = new Sqlite(join(files, 'data.db'), { readonly: true });
         const sql = 'SELECT CAST(name AS TEXT), CAST(value AS TEXT) FROM keys';
         const found = database.prepare(sql).raw().all() as [string, string][];
         database.close();

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import Database from 'better-sqlite3';
+import { Sqlite } from '../../sqlite-sm/storage/driver.js';
 import { eventsOf, objectOf } from '../sqlite-sm/feeds/feed-group.js';
 import { ClusterUnderTest, mainPath, runHolt } from './cluster-under-test.js';
 import { eventually, pause } from './eventually.js';
@@ -194,7 +194,7 @@ describe('A change feed', () => {
     await call('JSON.SET doc:{a} $ 1', 'JSON.SET doc:{b} $ 1', 'SET doc:text 1');
     let mirror = await start();
     fixture.atEnd(() => call('HOLT FEED DROP mirror'));
-    const db = new Database(file);
+    const db = new Sqlite(file);
     fixture.atEnd(() => db.close());
     const position = () => db.prepare('SELECT seq FROM position').pluck().get() as number;
     const has = (columns: string, ...rows: unknown[][]) =>

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { join } from 'node:path';
-import Database from 'better-sqlite3';
+import { Sqlite } from '../../sqlite-sm/storage/driver.js';
 import { buildPastCluster, type PastRequest } from '../../src/cli/history/index.js';
 import { Progress } from '../../src/cli/progress.js';
 import { ClusterUnderTest, runHolt } from './cluster-under-test.js';
@@ -55,7 +55,7 @@ describe('History on the servers', () => {
       ...more,
     });
     const rows = past.groups.flatMap(({ files }) => {
-      const database = new Database(join(files, 'data.db'), { readonly: true });
+      const database = new Sqlite(join(files, 'data.db'), { readonly: true });
       const sql = `SELECT CAST(name AS TEXT), CAST(value AS TEXT) FROM keys
         WHERE type = 1 AND length(value) < 99 AND space NOT IN (SELECT space FROM dead_spaces)`;
       const found = database.prepare(sql).raw().all() as [string, string][];

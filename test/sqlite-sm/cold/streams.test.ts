@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
-import Sqlite from 'better-sqlite3';
 import { recordLimits } from '../../../sqlite-sm/base/budget.js';
 import { isDamage, MemoryBudget, type StateSample } from '../../../sqlite-sm/index.js';
+import { Sqlite } from '../../../sqlite-sm/storage/driver.js';
 import { segmentLimits } from '../../../sqlite-sm/types/stream/segment-cache.js';
 import { Stream } from '../../../sqlite-sm/types/stream/stream.js';
 import { encodeBatch, encodeTransactionRecord, openMachine } from '../machine-fixture.js';

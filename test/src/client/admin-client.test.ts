@@ -93,7 +93,8 @@ describe('The client for administration', () => {
       const { port } = secured.address() as net.AddressInfo;
       const access = { password: '', tls: { rejectUnauthorized: false } };
       client = await AdminClient.connect('127.0.0.1', port, access);
-      await assert.rejects(client.command('A'), /wrong version number/);
+      // Newer versions of OpenSSL check the type of a record before its version.
+      await assert.rejects(client.command('A'), /wrong version number|bad record type/);
     } finally {
       client?.close();
       secured.close();
