@@ -60,9 +60,8 @@ export async function text(other: string): Promise<void> {
     ['either', '|', 1],
   ] as const) {
     const commands = pairs.map((pair) => search(pair.join(operator)));
-    for (const server of servers) {
-      for (let left = warmUpCount; left > 0; left--) await timeOfEach(server, commands);
-    }
+    // In turns, because an idle server discards its optimized code.
+    await inTurn(warmUpCount, ...servers.map((server) => () => timeOfEach(server, commands)));
     await compare(`${title} of two common words`, servers, commands);
   }
   for (const server of servers) server.dispose();
