@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { createClient, createCluster, RESP_TYPES } from 'redis';
 import type { ClusterUnderTest, ServerUnderTest } from '../cluster-under-test.js';
 import { eventually } from '../eventually.js';
+import { RespConnection } from '../resp-connection.js';
 import { countsDuring, leaderAndProxy } from '../uninterrupted.js';
 import { sharedCluster } from './shared-cluster.js';
 
@@ -132,6 +133,12 @@ describe('node-redis', () => {
         address,
       ]);
       for (const address of addresses) {
+        // The server that was killed above is listed only when this port knows that it is online.
+        await eventually(`${address} lists all replicas`, async () => {
+          const port = await RespConnection.open(Number(address.split(':')[1]));
+          const ranges = await port.call('CLUSTER', 'SLOTS').finally(() => port.close());
+          return (ranges as unknown[][]).every(([, , ...nodes]) => nodes.length === 3);
+        });
         const client = createCluster({
           rootNodes: [{ url: `redis://${address}` }],
           useReplicas: true,
