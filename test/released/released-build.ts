@@ -49,6 +49,8 @@ const commits = {
   '0.21.0': 'ef3bdf1f65d6848c44799c7301efa12b545fc210',
   /** Apply version 20. */
   '0.21.1': 'b3ba75114612bf5d62346f456e6b7d5f6f629fa7',
+  /** Apply version 21. */
+  '0.22.0': 'cf7bffee59d070da862f6b7bd1066b73edd14017',
 };
 
 type Release = keyof typeof commits;
@@ -67,6 +69,7 @@ const bundledWithTypes: readonly Release[] = [
   '0.20.2',
   '0.21.0',
   '0.21.1',
+  '0.22.0',
 ];
 const folders = ['lua', 'resp', 'raft', 'sqlite-sm', 'src', 'scripts'];
 const root = resolve(import.meta.dirname, '../../..');
