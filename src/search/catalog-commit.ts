@@ -48,7 +48,10 @@ export function commit(
   );
 }
 
-/** Runs a command without keys in all groups of the database, which must know the apply version. */
+/**
+ * Runs a command in the groups of its keys, or without keys in all groups of the database. All of
+ * those must know the apply version.
+ */
 export function* commitInAll(
   context: SearchContext,
   db: number,

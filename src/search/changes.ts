@@ -1,5 +1,5 @@
-// The commands that change the catalog. Each reads the index first, and then commits its change on
-// the condition that the index is still the same. So a refusal costs no log entry.
+// The commands that change the catalog, and FT.DEL. Each reads the index first, so a refusal costs
+// no log entry. A change of the catalog is committed only if the index is still the same.
 
 import { type ErrorReply, errorReply, isErrorReply, type Reply } from '../../resp/internal.js';
 import {
@@ -9,6 +9,7 @@ import {
   compileKeyFilter,
   entryCallName,
   featureMarksOf,
+  featureVersions,
   type IndexChange,
   type IndexDefinition,
   indexChanged,
@@ -26,7 +27,8 @@ import {
   type WordChange,
   withFields,
 } from '../../sqlite-sm/internal.js';
-import { awaitDeletion, commit } from './catalog-commit.js';
+import { limits } from '../options/index.js';
+import { awaitDeletion, commit, commitInAll } from './catalog-commit.js';
 import { type ClientCall, randomToken, type SearchClient, type SearchContext } from './context.js';
 import { Query } from './query.js';
 
@@ -100,6 +102,7 @@ export function* changeCatalog(
     const name = checkedWord(args.take('dictionary'));
     return yield* commit(context, call.db, { kind, name, words: takeWords(args) });
   }
+  if (command === 'ft.del') return yield* deleteDocument(context, client, call, args);
   const wish = parsers[command]!(args, randomToken(context));
   for (let tries = 1; ; tries++) {
     const entry = yield* readEntry(context, client, call, wish.name);
@@ -123,6 +126,26 @@ export function* changeCatalog(
     }
     if (reply.text !== indexChanged.text || tries === triesMax) return reply;
   }
+}
+
+/** As in Redis, it is DEL, with or without DD. But a key outside the index's prefixes stays. */
+function* deleteDocument(
+  context: SearchContext,
+  client: SearchClient,
+  call: ClientCall,
+  args: Arguments,
+): Task<Reply> {
+  const [name, key] = [takeName(args), args.take('document')];
+  args.accept('DD');
+  if (!args.isAtEnd) throw args.unknown();
+  const entry = (yield* readEntry(context, client, call, name)) ?? errorReply(unknownIndex);
+  if ('kind' in entry) return entry;
+  const { prefixes } = JSON.parse(entry.definition) as IndexDefinition;
+  if (!client.mayUse(call, () => prefixes, true)) return noPermission;
+  const mayExist = key.length <= limits.keyBytesMax;
+  if (!mayExist || !prefixes.some((prefix) => key.startsWith(prefix))) return 0;
+  const deletion = [Buffer.from('del'), call.args[2]!];
+  return yield* commitInAll(context, call.db, deletion, featureVersions.search);
 }
 
 function* readEntry(

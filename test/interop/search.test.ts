@@ -204,6 +204,35 @@ describe('Search in a cluster', () => {
     assert.deepEqual(await searching.holt.pipeline(commands), [1, 'OK', ['other']]);
   });
 
+  it('gets and deletes documents by their keys at every port', async () => {
+    const { holt } = searching;
+    for (const client of await everyPort()) {
+      await holt.pipeline(lines('HSET doc:{a} n 1', 'HSET doc:{b} n 2', 'HSET other n 3'));
+      const commands = lines(
+        'FT.MGET index doc:{b} other doc:{a}',
+        'FT.DEL index doc:{a}',
+        'FT.DEL index doc:{a} DD',
+        'FT.DEL index other',
+        'FT.DEL none doc:{b}',
+        'FT.GET index doc:{a}',
+        'FT.GET index doc:{b}',
+      );
+      const [documents, ...rest] = await client.pipeline(commands);
+      assert.deepEqual(documents, [['n', '2'], null, ['n', '1']]);
+      assert.deepEqual(rest, [1, 0, 0, '-Unknown index name', null, ['n', '2']]);
+      assert.equal(await ask(holt, 'EXISTS doc:{a} doc:{b} other'), 2);
+    }
+    const single = await searching.open();
+    const commands = lines(
+      'SELECT 16',
+      createIndex,
+      'HSET doc:1 n 1',
+      'FT.DEL index doc:1',
+      'DBSIZE',
+    );
+    assert.deepEqual(await single.pipeline(commands), ['OK', 'OK', 1, 1, 0]);
+  });
+
   it('needs permission for all keys under the prefixes of an index', async () => {
     const { holt } = searching;
     searching.atEnd(() => ask(holt, 'ACL DELUSER ann'));
@@ -224,6 +253,10 @@ describe('Search in a cluster', () => {
     ]) {
       assert.equal(await codesWith(rules, ...reads), 'NOPERM NOPERM NOPERM NOPERM', rules);
     }
+    const byKey = ['FT.GET index doc:1', 'FT.DEL index doc:1'];
+    assert.equal(await codesWith('~other:*', ...byKey), 'NOPERM NOPERM');
+    assert.equal(await codesWith('%R~doc:*', ...byKey), 'yes NOPERM');
+    assert.equal(await codesWith('~doc:*', ...byKey), 'yes yes');
     await codesWith('~other:*');
     assert.match(String(await exec(client, count)), /^-NOPERM/);
     assert.equal(await codesWith('%R~do*', ...reads), 'yes yes yes yes');

@@ -9,6 +9,7 @@ import { argumentsOfDefinition } from '../schema/from-definition.js';
 import { aggregateCall } from './aggregate.js';
 import type { Call, CatalogCall } from './call.js';
 import { explainCall } from './explain.js';
+import { getCall } from './get.js';
 import { hybridCall } from './hybrid.js';
 import { infoCall } from './info.js';
 import { profileCall } from './profile.js';
@@ -30,6 +31,8 @@ const parsers = new Map<string, (args: readonly Bytes[], dialect: number) => Cal
   ['ft.search', searchCall],
   ['ft.aggregate', aggregateCall],
   ['ft.hybrid', hybridCall],
+  ['ft.get', (args) => getCall(args, false)],
+  ['ft.mget', (args) => getCall(args, true)],
   ['ft.profile', profileCall],
   ['ft.spellcheck', spellingCall],
   ['ft.syndump', synonymsCall],

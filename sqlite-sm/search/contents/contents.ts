@@ -31,6 +31,8 @@ export interface ContentsView {
   readonly failedCount: number;
   /** Of all indexed documents, as in `columns`. */
   readonly totalLength: number;
+  /** @internal The contents as they are now. */
+  readonly present: Pick<Contents, 'locate' | 'removalCount'>;
 }
 
 /** A list to which only views refer, so it is as long as the oldest of them needs. */
@@ -101,7 +103,17 @@ export class Contents {
       indexedCount: this.#indexedCount,
       failedCount: this.#failedCount,
       totalLength: this.#totalLength,
+      present: this,
     };
+  }
+
+  get removalCount(): number {
+    return this.#removalCount;
+  }
+
+  /** The location of the key's document. */
+  locate(key: Bytes): number | undefined {
+    return this.#keys.get(key);
   }
 
   /** A sealed segment of which at least half is removed, or whose vectors belong in a graph. */

@@ -13,10 +13,11 @@ import type { QueryOptions } from '../query/options.js';
 import type { ParsedQuery, Query, VectorRange } from '../query/syntax.js';
 import type { IndexDefinition, VectorField } from '../schema/definition.js';
 import { VectorQuery } from '../vectors/distances.js';
-import { type Documents, filtered } from './document-sets.js';
+import { type Documents, noDocuments } from './document-sets.js';
 import { HammingScorer } from './hamming.js';
 import { type MatchContext, Matcher, matchersOf } from './matcher.js';
 import type { Matches } from './matches.js';
+import { documentsOfKeys } from './named-documents.js';
 import { NearestMatches } from './nearest.js';
 import type { Profile } from './profile.js';
 import { type ScoredTerms, Scorer, scoredTerms, type TermCounts } from './scoring.js';
@@ -110,11 +111,10 @@ export class Selection {
     const scorer = new Scorer('BM25STD', filter, this.#terms, counts);
     this.#prepareVectors(view);
     let highest = 0;
+    const candidatesIn = yield* this.#candidates(view);
     for (const matcher of matchers) {
-      const all = this.#inKeys(
-        matcher,
-        visible(view, matcher.segment, yield* matcher.match(filter)),
-      );
+      const { segment } = matcher;
+      const all = visible(view, segment, yield* matcher.match(filter, candidatesIn(segment)));
       const scores = yield* scorer.scores(matcher, scorer.competitive(matcher, all, highest));
       for (const score of scores) if (score > highest) highest = score;
       matcher.releaseExpansions();
@@ -196,14 +196,14 @@ export class Selection {
   ): Work {
     const { filter, nearest } = this.query;
     this.#prepareVectors(view);
+    const candidatesIn = yield* this.#candidates(view);
     for (let matcher = matchers.pop(); matcher !== undefined; matcher = matchers.pop()) {
       const { segment } = matcher;
       if (matcher.estimate(filter) === 0) continue;
       matcher.profile = this.profile;
-      const matched = yield* matcher.match(filter);
+      const matched = yield* matcher.match(filter, candidatesIn(segment));
       matcher.profile = undefined;
-      const found = nearest === undefined ? visible(view, segment, matched) : matched;
-      const all = this.#inKeys(matcher, found);
+      const all = nearest === undefined ? visible(view, segment, matched) : matched;
       if (all.length === 0) continue;
       const least = this.leastScore?.();
       const documents = scorer && least ? scorer.competitive(matcher, all, least) : all;
@@ -224,9 +224,10 @@ export class Selection {
     }
   }
 
-  #inKeys({ segment }: Matcher, documents: Documents): Documents {
-    const keys = this.#keys;
-    return keys ? filtered(documents, (at) => keys.has(segment.documents.keys.at(at))) : documents;
+  /** Undefined stands for all documents of a segment. */
+  *#candidates({ contents }: IndexView): Work<(segment: Segment) => Documents | undefined> {
+    const named = this.#keys && (yield* documentsOfKeys(contents, this.#keys));
+    return (segment) => named && (named.get(segment) ?? noDocuments);
   }
 
   #matchers({ contents }: IndexView): Matcher[] {

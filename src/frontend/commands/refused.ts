@@ -15,13 +15,10 @@ const sentences: Readonly<Record<string, string>> = {
 
 export const namesOfRefused: readonly string[] = Object.keys(sentences);
 
-const ofSearch = ['add', 'del', 'get', 'mget'].map(
-  (name) =>
-    [`ft.${name}`, 'documents are hashes or JSON documents, with their own commands'] as const,
-);
+const ofSearch = { 'ft.add': 'documents are hashes or JSON documents, with their own commands' };
 
 const replies = new Map(
-  [...Object.entries(sentences), ...ofSearch].map(([name, sentence]) => [
+  Object.entries({ ...sentences, ...ofSearch }).map(([name, sentence]) => [
     name,
     errorReply(`ERR ${name.toUpperCase()} is not supported: ${sentence}`),
   ]),

@@ -123,6 +123,7 @@ function dropping(name: string, summary: string, option: string): ServerCommand 
 
 const [alias, text] = [arg.string('alias'), arg.string('query')];
 const [dictionary, terms] = [arg.string('dict'), arg.string('term', arg.multiple)];
+const [ids, deleteOption] = [arg.string('id', arg.multiple), arg.token('DD', arg.optional)];
 const ofWords = { complexity: 'O(N) for N stored terms' };
 const constant = { complexity: 'O(1)' };
 
@@ -167,6 +168,11 @@ export const searchCommands: readonly ServerCommand[] = [
     ),
     since: '8.4.0',
   },
+  ...[
+    query('get', 3, 'Return the fields of an indexed document.', index, arg.string('id')),
+    query('mget', -3, 'Return the fields of indexed documents.', index, ids),
+    change('del', -3, 'Delete the key of a document.', index, arg.string('id'), deleteOption),
+  ].map((command) => ({ ...command, complexity: 'O(N) for N fields' })),
   query('tagvals', 3, 'Return the tags of a field.', index, arg.string('field')),
   { ...query('info', 2, 'Describe an index and its size.', index), ...constant },
   { ...query('_list', 1, 'Return the names of the indexes.'), ...constant },

@@ -435,7 +435,7 @@ describe('Server commands', () => {
     const reads = allowed('+@search', '-@write', '-@dangerous', '-ft.sugadd');
     assert.equal(
       reads.join(' ').replaceAll('ft.', ''),
-      'sugget suglen syndump dictdump spellcheck profile search aggregate hybrid tagvals info _list _definition explain explaincli cursor',
+      'sugget suglen syndump dictdump spellcheck profile search aggregate hybrid get mget tagvals info _list _definition explain explaincli cursor',
     );
   });
 
