@@ -2,18 +2,11 @@
 
 import { dirname } from 'node:path';
 import type { Files } from '../effects/effects.js';
+import { readFile, withFileSync } from '../effects/file-access.js';
 
 /** Undefined when there is none. */
 export function readText(files: Files, path: string): string | undefined {
-  const stat = files.stat(path);
-  if (stat === undefined) return undefined;
-  const file = files.open(path, 'read');
-  try {
-    const bytes = Buffer.alloc(stat.byteLength);
-    return bytes.toString('utf8', 0, file.readSync(bytes, 0));
-  } finally {
-    file.closeSync();
-  }
+  return readFile(files, path)?.toString();
 }
 
 /** Creates a new file. Unless `isSynced`, the caller makes it durable, and always its name. */
@@ -23,13 +16,10 @@ export function createText(
   text: string,
   { isSynced }: { readonly isSynced: boolean },
 ): void {
-  const file = files.open(path, 'create');
-  try {
+  withFileSync(files, path, 'create', (file) => {
     file.writeSync(Buffer.from(text), 0);
     if (isSynced) file.syncSync();
-  } finally {
-    file.closeSync();
-  }
+  });
 }
 
 /** Durable on return; a crash leaves the old text or the new one. */

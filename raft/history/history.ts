@@ -10,6 +10,7 @@
 import { basename, join } from 'node:path';
 import type { LogIndex } from '../core/index.js';
 import type { Clock } from '../effects/effects.js';
+import { namesIn } from '../effects/file-access.js';
 import { attempt } from '../errors.js';
 import { type Journal, readFirstStamp, type SegmentFile } from '../log/index.js';
 import { type Snapshot, type SnapshotStore, snapshotBytes } from '../snapshot/index.js';
@@ -166,7 +167,7 @@ export class History {
     this.#isLoaded = true;
     const { files, directory, journal, store, onWarning } = this.#options;
     const error = attempt(() => {
-      for (const name of files.stat(directory) === undefined ? [] : files.list(directory)) {
+      for (const name of namesIn(files, directory)) {
         if (name.startsWith(removedPrefix)) this.#removeTree(join(directory, name));
       }
       const { snapshots, segments } = listHistory(this.#options, (path, damage) => {

@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import type { Files } from '../effects/effects.js';
+import { namesIn } from '../effects/file-access.js';
 import { attempt } from '../errors.js';
 import type { ReplicaIdentity } from '../identity.js';
 import { readSegmentFile, type SegmentFile } from '../log/index.js';
@@ -27,7 +28,7 @@ export function listHistory(
 ): HistoryFiles {
   const snapshots: Snapshot[] = [];
   const segments: SegmentFile[] = [];
-  for (const name of files.stat(directory) === undefined ? [] : files.list(directory).toSorted()) {
+  for (const name of namesIn(files, directory).toSorted()) {
     const path = join(directory, name);
     const error = attempt(() => {
       if (name.startsWith('snapshot-'))

@@ -4,6 +4,7 @@
 // cache may show bytes that are not on the disk.
 
 import type { LogIndex, Term } from '../core/index.js';
+import { namesIn } from '../effects/file-access.js';
 import { readOnly } from '../effects/read-only-files.js';
 import { attempt, RaftError, rejoinAdvice } from '../errors.js';
 import { checkDurable, type JournalOptions, openSegments } from './opening.js';
@@ -60,7 +61,7 @@ export function openForReading(given: InspectOptions): {
 } {
   const options = { ...given, files: readOnly(given.files) };
   const { directory, files } = options;
-  const names = files.stat(directory) === undefined ? [] : files.list(directory);
+  const names = namesIn(files, directory);
   const numbers = names.map(segmentNumberOf).filter((number) => number !== undefined);
   if (numbers.length === 0) {
     throw new RaftError('MISSING', `There is no log in "${directory}". ${rejoinAdvice}`);
@@ -75,7 +76,7 @@ export function openReadableSegments({
   identity,
   files,
 }: InspectOptions): ScannedSegment[] {
-  const names = files.stat(directory) === undefined ? [] : files.list(directory);
+  const names = namesIn(files, directory);
   const segments: ScannedSegment[] = [];
   for (const name of names.filter((each) => segmentNumberOf(each) !== undefined).sort()) {
     const path = `${directory}/${name}`;

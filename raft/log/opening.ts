@@ -1,6 +1,7 @@
 // Finds the segments of a log at a start, and opens them.
 
 import type { Chance, FileHandle, Files } from '../effects/effects.js';
+import { namesIn } from '../effects/file-access.js';
 import { orClose, RaftError, rejoinAdvice } from '../errors.js';
 import type { ReplicaIdentity } from '../identity.js';
 import { closeAll, type ScanResult } from './recovery.js';
@@ -46,7 +47,7 @@ export interface JournalOptions {
 /** Creates the log if there may be none yet. Throws `RaftError`. */
 export function openLog(options: JournalOptions): ScannedSegment[] {
   const { files, directory } = options;
-  const names = files.stat(directory) ? files.list(directory) : [];
+  const names = namesIn(files, directory);
   const numbers = names.map(segmentNumberOf).filter((number) => number !== undefined);
   if (numbers.length === 0) {
     if (options.mustExist) {

@@ -20,6 +20,7 @@
 
 import { join } from 'node:path';
 import type { FileIdentity, Files, Timers } from '../effects/effects.js';
+import { withFileSync } from '../effects/file-access.js';
 import { attempt, putBackAdvice, RaftError } from '../errors.js';
 
 /** Identifies a file, whatever device number its disk has today. */
@@ -77,14 +78,7 @@ export class Seal {
     if (known !== undefined) return new Seal(options, known);
     const name = nameOf({ votes, frames: 0 });
     const path = join(directory, name);
-    const error = attempt(() => {
-      const file = files.open(path, 'create');
-      try {
-        file.syncSync();
-      } finally {
-        file.closeSync();
-      }
-    });
+    const error = attempt(() => withFileSync(files, path, 'create', (file) => file.syncSync()));
     if (error !== undefined) return undefined;
     files.syncDirectorySync(directory);
     return new Seal(options, { name, votes, frames: 0, mark: files.stat(path)! });

@@ -2,6 +2,7 @@
 
 import { basename } from 'node:path';
 import type { Files } from '../effects/effects.js';
+import { readPart } from '../effects/file-access.js';
 import { attempt, RaftError } from '../errors.js';
 import type { ReplicaIdentity } from '../identity.js';
 import { decodeFrameHeader, frameAlignment } from './frame.js';
@@ -46,14 +47,4 @@ export function readFirstStamp(files: Files, segment: SegmentFile): number | und
     }
   });
   return stamp;
-}
-
-function readPart(files: Files, path: string, position: number, byteLength: number): Buffer {
-  const bytes = Buffer.alloc(byteLength);
-  const file = files.open(path, 'read');
-  try {
-    return bytes.subarray(0, file.readSync(bytes, position));
-  } finally {
-    file.closeSync();
-  }
 }

@@ -25,6 +25,7 @@ import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import type { LogIndex, Term } from '../core/index.js';
 import type { Chance, Done, FileHandle, Files } from '../effects/effects.js';
+import { withFile, withFileSync } from '../effects/file-access.js';
 import { readUint64, writeUint64 } from '../entry.js';
 import { orClose, RaftError } from '../errors.js';
 import type { ReplicaIdentity } from '../identity.js';
@@ -151,37 +152,25 @@ export interface NewSpare {
 /** Writes a new file full of zeros, one MiB at a time so that log writes are not held up. */
 export function createSpare(files: Files, spare: NewSpare, done: Done): void {
   const { path, byteLength, isSparse } = spare;
-  let file: FileHandle;
-  try {
-    file = files.open(path, 'create');
-  } catch (error) {
-    return done(error as Error);
-  }
-  let position = 0;
-  function finish(error: Error | undefined): void {
-    file.closeSync();
-    done(error);
-  }
-  function next(error: Error | undefined): void {
-    if (error !== undefined) return finish(error);
-    if (position >= byteLength) return finish(undefined);
+  const fill = (file: FileHandle, finish: Done, from = 0): void => {
+    if (from >= byteLength) return finish(undefined);
     // The last block gives the file its length.
-    if (isSparse()) position = byteLength - frameAlignment;
+    const position = isSparse() ? byteLength - frameAlignment : from;
     const chunk = zeroChunk.subarray(0, Math.min(zeroChunk.length, byteLength - position));
-    const at = position;
-    position += chunk.length;
-    file.write([chunk], at, (writeError) => {
-      if (writeError !== undefined) finish(writeError);
-      else file.sync(next);
+    file.write([chunk], position, (writeError) => {
+      if (writeError !== undefined) return finish(writeError);
+      file.sync((syncError) => {
+        if (syncError !== undefined) finish(syncError);
+        else fill(file, finish, position + chunk.length);
+      });
     });
-  }
-  next(undefined);
+  };
+  withFile(files, path, 'create', fill, done);
 }
 
 /** As `createSpare`, for the first segment of a log, when there are no clients yet. */
 export function createSpareSync(files: Files, path: string, byteLength: number): void {
-  const file = files.open(path, 'create');
-  try {
+  withFileSync(files, path, 'create', (file) => {
     for (let position = 0; position < byteLength; position += zeroChunk.length) {
       file.writeSync(
         zeroChunk.subarray(0, Math.min(zeroChunk.length, byteLength - position)),
@@ -189,9 +178,7 @@ export function createSpareSync(files: Files, path: string, byteLength: number):
       );
     }
     file.syncSync();
-  } finally {
-    file.closeSync();
-  }
+  });
 }
 
 export interface NewSegmentOptions {

@@ -22,6 +22,7 @@ import { dirname } from 'node:path';
 import { crc32 } from 'node:zlib';
 import type { HardState } from '../core/index.js';
 import type { Done, FileHandle, Files } from '../effects/effects.js';
+import { withFileSync } from '../effects/file-access.js';
 import { readUint64, writeUint64 } from '../entry.js';
 import { diskError, orClose, RaftError, rejoinAdvice } from '../errors.js';
 import {
@@ -75,15 +76,12 @@ export class VoteFile {
     // Left by a start that ended before the replica was initialized, and so before it sent
     // anything.
     if (files.stat(path) !== undefined) files.remove(path);
-    const file = files.open(path, 'create');
-    try {
+    withFileSync(files, path, 'create', (file) => {
       const first = { sequence: 1, term: 0, votedFor: undefined, record: undefined };
       const slot = encodeSlot(identity, first);
       for (let at = 0; at < slotCount; at += 1) file.writeSync(slot, at * slotBytes);
       file.syncSync();
-    } finally {
-      file.closeSync();
-    }
+    });
     files.syncDirectorySync(dirname(path));
   }
 
@@ -192,12 +190,7 @@ export function lastWrite(options: VoteFileOptions): Pick<Slot, 'sequence' | 're
 
 function soundSlots(options: VoteFileOptions): Slot[] {
   assertExists(options);
-  const file = options.files.open(options.path, 'read');
-  try {
-    return readSlots(file, options);
-  } finally {
-    file.closeSync();
-  }
+  return withFileSync(options.files, options.path, 'read', (file) => readSlots(file, options));
 }
 
 /**

@@ -3,6 +3,7 @@
 
 import { crc32 } from '../crc32.js';
 import type { Done, FileHandle, Files } from '../effects/effects.js';
+import { withFile, withFileSync } from '../effects/file-access.js';
 import type { FileSum } from '../state-machine.js';
 
 const sliceBytes = 1024 * 1024;
@@ -21,30 +22,25 @@ export function sumFile(
   done: (error: Error | undefined, sum: FileSum) => void,
 ): void {
   let byteLength: number;
-  let file: FileHandle;
   try {
     byteLength = lengthOf(files, path);
-    file = files.open(path, 'read');
   } catch (error) {
     return done(error as Error, nothing);
   }
   const slice = Buffer.allocUnsafeSlow(Math.min(byteLength, sliceBytes));
   let sum = nothing;
-  function finish(error: Error | undefined): void {
-    file.closeSync();
-    done(error, sum);
-  }
-  function next(): void {
+
+  function next(file: FileHandle, finish: Done): void {
     const part = slice.subarray(0, Math.min(sliceBytes, byteLength - sum.byteLength));
     if (part.length === 0) return isSynced ? file.sync(finish) : finish(undefined);
     file.read(part, sum.byteLength, (error) => {
       if (error !== undefined) return finish(error);
       sum = { byteLength: sum.byteLength + part.length, crc32: crc32(part, sum.crc32) };
       onRead?.(part.length);
-      next();
+      next(file, finish);
     });
   }
-  next();
+  withFile(files, path, 'read', next, (error) => done(error, sum));
 }
 
 /** Makes a file durable whose sum is known from writing it. Fails when it has another length. */
@@ -54,25 +50,19 @@ export function syncSummedFile(
   { byteLength }: FileSum,
   done: Done,
 ): void {
-  let file: FileHandle;
   try {
     const found = lengthOf(files, path);
     if (found !== byteLength) throw new Error(`it has ${found} bytes, expected ${byteLength}`);
-    file = files.open(path, 'read');
   } catch (error) {
     return done(error as Error);
   }
-  file.sync((error) => {
-    file.closeSync();
-    done(error);
-  });
+  withFile(files, path, 'read', (file, finish) => file.sync(finish), done);
 }
 
 /** As `sumFile`, at a start. Throws the errors of the files. */
 export function sumFileSync(files: Files, path: string): FileSum {
   const byteLength = lengthOf(files, path);
-  const file = files.open(path, 'read');
-  try {
+  return withFileSync(files, path, 'read', (file) => {
     const slice = Buffer.allocUnsafeSlow(Math.min(byteLength, sliceBytes));
     let sum = nothing;
     while (sum.byteLength < byteLength) {
@@ -82,9 +72,7 @@ export function sumFileSync(files: Files, path: string): FileSum {
       sum = { byteLength: sum.byteLength + read, crc32: crc32(part, sum.crc32) };
     }
     return sum;
-  } finally {
-    file.closeSync();
-  }
+  });
 }
 
 function lengthOf(files: Files, path: string): number {

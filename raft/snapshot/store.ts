@@ -20,6 +20,7 @@ import assert from 'node:assert/strict';
 import { basename, join } from 'node:path';
 import type { LogIndex, Term } from '../core/index.js';
 import type { Chance, Clock, Done, FileHandle, Files } from '../effects/effects.js';
+import { readFile, withFile } from '../effects/file-access.js';
 import { attempt, diskError, RaftError } from '../errors.js';
 import type { ReplicaIdentity } from '../identity.js';
 import type { Membership } from '../membership.js';
@@ -270,20 +271,9 @@ export class SnapshotStore {
 
   /** Writes a new file. It is durable, except for its name. */
   #writeFile(path: string, bytes: Buffer, done: Done): void {
-    let file: FileHandle;
-    try {
-      file = this.#options.files.open(path, 'create');
-    } catch (error) {
-      return done(error as Error);
-    }
-    const finish: Done = (error) => {
-      file.closeSync();
-      done(error);
-    };
-    file.write([bytes], 0, (error) => {
-      if (error !== undefined) return finish(error);
-      file.sync(finish);
-    });
+    const write = (file: FileHandle, finish: Done): void =>
+      file.write([bytes], 0, (error) => (error === undefined ? file.sync(finish) : finish(error)));
+    withFile(this.#options.files, path, 'create', write, done);
   }
 
   // ---------------------------------------------------------------------------- receiving
@@ -462,18 +452,11 @@ function snapshotName({ index, snapshotId }: SnapshotManifest): string {
  * files.
  */
 export function readManifest(files: Files, path: string): SnapshotManifest {
-  const manifestPath = join(path, manifestName);
-  const stat = files.stat(manifestPath);
-  if (stat === undefined) {
+  const bytes = readFile(files, join(path, manifestName));
+  if (bytes === undefined) {
     throw new RaftError('DAMAGED', `Cannot use the snapshot "${path}": it has no manifest`);
   }
-  const bytes = Buffer.alloc(stat.byteLength);
-  const file = files.open(manifestPath, 'read');
-  try {
-    return decodeManifest(bytes.subarray(0, file.readSync(bytes, 0)), path);
-  } finally {
-    file.closeSync();
-  }
+  return decodeManifest(bytes, path);
 }
 
 /** As `SnapshotStore.verify`. `onRead` is called with the length of each slice. */
