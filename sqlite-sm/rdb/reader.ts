@@ -5,6 +5,7 @@
 // strings up to a limit.
 
 import { Buffer } from 'node:buffer';
+import { ByteCursor } from '../base/byte-cursor.js';
 import { formatInteger, type Integer, narrow } from '../base/integers.js';
 import { decompress } from './lzf.js';
 import { MalformedRdbError, TooLargeRdbError, valueBytesMax } from './rdb-errors.js';
@@ -37,9 +38,9 @@ export class EndOfRdbError extends MalformedRdbError {
 /** A byte of a compressed string becomes at most so many. */
 const expansionMax = 88;
 
-export class RdbReader {
-  readonly #bytes: Buffer;
-  #at: number;
+const endError = () => new EndOfRdbError();
+
+export class RdbReader extends ByteCursor {
   /** The length of all compressed strings after their expansion. */
   #expandedBytes = 0;
 
@@ -47,42 +48,18 @@ export class RdbReader {
 
   /** `onExpand` is called before a compressed string becomes so long. */
   constructor(bytes: Buffer, at = 0, onExpand?: (byteLength: number) => void) {
-    this.#bytes = bytes;
-    this.#at = at;
+    super(bytes, at, endError);
     this.#onExpand = onExpand;
-  }
-
-  get at(): number {
-    return this.#at;
-  }
-
-  get isAtEnd(): boolean {
-    return this.#at === this.#bytes.length;
   }
 
   /** The bytes that were read since `at`, as a view. */
   since(at: number): Buffer {
-    return this.#bytes.subarray(at, this.#at);
+    return this.bytes.subarray(at, this.at);
   }
 
   /** All bytes from `at` on, as a view. */
   from(at: number): Buffer {
-    return this.#bytes.subarray(at);
-  }
-
-  /** A view. */
-  take(byteLength: number): Buffer {
-    const start = this.#at;
-    if (byteLength > this.#bytes.length - start) throw new EndOfRdbError();
-    this.#at = start + byteLength;
-    return this.#bytes.subarray(start, this.#at);
-  }
-
-  byte(): number {
-    const byte = this.#bytes[this.#at];
-    if (byte === undefined) throw new EndOfRdbError();
-    this.#at++;
-    return byte;
+    return this.bytes.subarray(at);
   }
 
   /** An unsigned number of 64 bits, a bigint where a number would be rounded. */
@@ -99,15 +76,15 @@ export class RdbReader {
   /** The number of things that follow, each of which takes a byte at least. */
   count(): number {
     const count = this.unsigned();
-    if (count > this.#bytes.length - this.#at) throw new EndOfRdbError();
+    if (count > this.bytes.length - this.at) throw new EndOfRdbError();
     return Number(count);
   }
 
   /** A view where the bytes have it as it is. */
   string(): Buffer {
-    const first = this.#bytes[this.#at];
+    const first = this.bytes[this.at];
     if (first === undefined || first >> 6 !== encodedString) return this.take(this.count());
-    this.#at++;
+    this.at++;
     switch (first & 0x3f) {
       case asInt8:
         return formatInteger(this.take(1).readInt8());
@@ -124,21 +101,21 @@ export class RdbReader {
 
   /** Undefined, and nothing is read, if its encoding has more bytes. */
   shortString(bytesMax: number): Buffer | undefined {
-    const start = this.#at;
+    const start = this.at;
     this.skipString();
-    const isShort = this.#at - start <= bytesMax;
-    this.#at = start;
+    const isShort = this.at - start <= bytesMax;
+    this.at = start;
     return isShort ? this.string() : undefined;
   }
 
   skipString(): void {
-    const first = this.#bytes[this.#at];
+    const first = this.bytes[this.at];
     if (first === undefined || first >> 6 !== encodedString) {
       const length = this.count();
-      this.#at += length;
+      this.at += length;
       return;
     }
-    this.#at++;
+    this.at++;
     const encoding = first & 0x3f;
     if (encoding > asLzf) throw new MalformedRdbError('There is no such encoding of a string');
     if (encoding < asLzf) {

@@ -7,6 +7,7 @@
 // The head says how long a string is, or how wide an integer; the smallest integers are in it.
 
 import type { Buffer } from 'node:buffer';
+import { ByteCursor } from '../base/byte-cursor.js';
 import { formatInteger } from '../base/integers.js';
 import { MalformedRdbError } from './rdb-errors.js';
 import type { Texts } from './texts.js';
@@ -26,28 +27,19 @@ const integer8 = 0xfe;
 const smallMin = 0xf1;
 const smallMax = 0xfd;
 
-export class ZiplistTexts implements Texts {
-  readonly #bytes: Buffer;
-  readonly #end: number;
-  #at = headBytes;
-
+export class ZiplistTexts extends ByteCursor implements Texts {
   constructor(bytes: Buffer) {
-    this.#bytes = bytes;
-    this.#end = bytes.length - 1;
-    if (this.#end < headBytes) throw malformed();
-    if (bytes.readUInt32LE(0) !== bytes.length || bytes[this.#end] !== listEnd) throw malformed();
-  }
-
-  get isAtEnd(): boolean {
-    return this.#at === this.#end;
+    super(bytes.subarray(0, -1), headBytes, malformed);
+    if (bytes.length <= headBytes) throw malformed();
+    if (bytes.readUInt32LE(0) !== bytes.length || bytes.at(-1) !== listEnd) throw malformed();
   }
 
   next(): Buffer {
-    if (this.#take(1)[0] === longPrevious) this.#take(4);
-    const head = this.#take(1)[0] as number;
-    if (head < string14) return this.#take(head);
-    if (head < string32) return this.#take(((head & 0x3f) << 8) | (this.#take(1)[0] as number));
-    if (head === string32) return this.#take(this.#take(4).readUInt32BE());
+    if (this.byte() === longPrevious) this.take(4);
+    const head = this.byte();
+    if (head < string14) return this.take(head);
+    if (head < string32) return this.take(((head & 0x3f) << 8) | this.byte());
+    if (head === string32) return this.take(this.take(4).readUInt32BE());
     return formatInteger(this.#integer(head));
   }
 
@@ -55,25 +47,18 @@ export class ZiplistTexts implements Texts {
     if (head >= smallMin && head <= smallMax) return head - smallMin;
     switch (head) {
       case integer8:
-        return this.#take(1).readInt8();
+        return this.take(1).readInt8();
       case integer16:
-        return this.#take(2).readInt16LE();
+        return this.take(2).readInt16LE();
       case integer24:
-        return this.#take(3).readIntLE(0, 3);
+        return this.take(3).readIntLE(0, 3);
       case integer32:
-        return this.#take(4).readInt32LE();
+        return this.take(4).readInt32LE();
       case integer64:
-        return this.#take(8).readBigInt64LE();
+        return this.take(8).readBigInt64LE();
       default:
         throw malformed();
     }
-  }
-
-  #take(byteLength: number): Buffer {
-    const start = this.#at;
-    if (byteLength > this.#end - start) throw malformed();
-    this.#at = start + byteLength;
-    return this.#bytes.subarray(start, this.#at);
   }
 }
 

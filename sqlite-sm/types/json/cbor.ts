@@ -6,6 +6,7 @@
 
 import { Buffer } from 'node:buffer';
 import type { Budget } from '../../base/budget.js';
+import { ByteCursor } from '../../base/byte-cursor.js';
 import { jsonPrices } from '../../base/prices/types.js';
 import { depthMax, documentBytesMax, JsonError, tooDeepText, tooLargeText } from './errors.js';
 import { type FloatFormat, floatFormats, inFormat, textOfFloat } from './text/numbers.js';
@@ -53,32 +54,30 @@ export function jsonOfCbor(bytes: Buffer, budget: Budget): Buffer {
   return new Decoder(bytes, budget).decode();
 }
 
-class Decoder {
-  readonly #bytes: Buffer;
+class Decoder extends ByteCursor {
   readonly #budget: Budget;
   readonly #output: Output;
-  #at = 0;
 
   constructor(bytes: Buffer, budget: Budget) {
-    this.#bytes = bytes;
+    super(bytes, 0, invalid);
     this.#budget = budget;
     this.#output = new Output(budget);
   }
 
   decode(): Buffer {
     this.#item(0);
-    check(this.#at === this.#bytes.length);
+    check(this.isAtEnd);
     return this.#output.written;
   }
 
   #item(level: number): void {
-    const head = this.#take(1)[0]!;
+    const head = this.byte();
     const [major, info] = [head >>> 5, head & 31];
     if (major > majorTypes.tag) return this.#write(this.#simpleValue(info));
     const argument = this.#argument(info);
     if (major === majorTypes.unsigned) return this.#write(String(argument));
     if (major === majorTypes.negative) return this.#write(String(-1n - argument));
-    if (major === majorTypes.text) return this.#string(this.#take(Number(argument)));
+    if (major === majorTypes.text) return this.#string(this.take(Number(argument)));
     if (level === depthMax) throw new JsonError(tooDeepText);
     if (major === majorTypes.tag) return this.#typedArray(typedArrays.get(Number(argument)));
     check(major !== majorTypes.bytes);
@@ -95,9 +94,9 @@ class Decoder {
   }
 
   #simpleValue(info: number): string {
-    if (info === 25) return floatText(halfOf(this.#take(2).readUInt16BE()));
-    if (info === 26) return floatText(this.#take(4).readFloatBE());
-    if (info === 27) return floatText(this.#take(8).readDoubleBE());
+    if (info === 25) return floatText(halfOf(this.take(2).readUInt16BE()));
+    if (info === 26) return floatText(this.take(4).readFloatBE());
+    if (info === 27) return floatText(this.take(8).readDoubleBE());
     check(simpleValues.has(info));
     return simpleValues.get(info)!;
   }
@@ -106,7 +105,7 @@ class Decoder {
   #argument(info: number): bigint {
     if (info < 24) return BigInt(info);
     check(info < 28);
-    const bytes = this.#take(1 << (info - 24));
+    const bytes = this.take(1 << (info - 24));
     return info === 27 ? bytes.readBigUInt64BE() : BigInt(bytes.readUIntBE(0, bytes.length));
   }
 
@@ -118,10 +117,10 @@ class Decoder {
   }
 
   #typedArray(type: TypedArray | undefined): void {
-    const head = this.#take(1)[0]!;
+    const head = this.byte();
     check(type !== undefined && head >>> 5 === majorTypes.bytes);
     const [width, read, format] = type;
-    const bytes = this.#take(Number(this.#argument(head & 31)));
+    const bytes = this.take(Number(this.#argument(head & 31)));
     check(bytes.length % width === 0);
     if (format !== undefined)
       this.#budget.spend((jsonPrices.roundedCborNumber * bytes.length) / width);
@@ -140,12 +139,6 @@ class Decoder {
     this.#write(']');
   }
 
-  #take(length: number): Buffer {
-    check(length <= this.#bytes.length - this.#at);
-    this.#at += length;
-    return this.#bytes.subarray(this.#at - length, this.#at);
-  }
-
   #write(text: string): void {
     if (this.#output.length + text.length > documentBytesMax) throw new JsonError(tooLargeText);
     this.#budget.spend(jsonPrices.cborItem);
@@ -153,8 +146,10 @@ class Decoder {
   }
 }
 
+const invalid = () => new JsonError('ERR invalid CBOR');
+
 function check(isValid: boolean): asserts isValid {
-  if (!isValid) throw new JsonError('ERR invalid CBOR');
+  if (!isValid) throw invalid();
 }
 
 /** 300.25 was written like that, but 0.0999755859375 is what rounding has made of 0.1. */
