@@ -141,7 +141,7 @@ export class CapturedKey implements FieldCapture {
       const added = [...(this.#fields?.keys() ?? [])].slice(fieldCount);
       for (const name of added) this.#fields!.delete(name);
     };
-    undo.push({ undo: restore, settle: () => {} });
+    undo.pushUndo(restore);
     this.#notes = { ...notes };
     return this.#notes;
   }

@@ -205,11 +205,8 @@ export class Keyspace extends KeyFinder {
   raiseApplyVersion(version: number): void {
     const before = this.applyVersion;
     if (version <= before) return;
-    this.undo.push({
-      undo: () => {
-        this.applyVersion = before;
-      },
-      settle: () => {},
+    this.undo.pushUndo(() => {
+      this.applyVersion = before;
     });
     this.applyVersion = version;
     if (!featuresAt(before).correctedLua && featuresAt(version).correctedLua)

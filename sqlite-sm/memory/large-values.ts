@@ -85,11 +85,8 @@ export class LargeValues {
     if (before?.large === large) {
       if (before.isRemoved) {
         before.isRemoved = false;
-        undo?.push({
-          undo: () => {
-            before.isRemoved = true;
-          },
-          settle: () => {},
+        undo?.pushUndo(() => {
+          before.isRemoved = true;
         });
       }
       const { usedBytes, leavableBytes, coldBytes } = before;
@@ -97,17 +94,14 @@ export class LargeValues {
       const isSame = before.leavableBytes === leavableBytes && before.coldBytes === coldBytes;
       if (isSame && before.usedBytes === usedBytes) return;
       const uncount = (): void => this.#resize(before, usedBytes, leavableBytes, coldBytes);
-      return undo?.push({ undo: uncount, settle: () => {} });
+      return undo?.pushUndo(uncount);
     }
     this.delete(number);
     this.#values.set(number, { large, ...noSizes, isRemoved: false });
     this.count(number);
-    undo?.push({
-      undo: () => {
-        this.delete(number);
-        if (before !== undefined) this.#restore(number, before);
-      },
-      settle: () => {},
+    undo?.pushUndo(() => {
+      this.delete(number);
+      if (before !== undefined) this.#restore(number, before);
     });
   }
 

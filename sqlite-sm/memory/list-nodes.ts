@@ -109,12 +109,9 @@ export class ListNodes {
   insert(number: number, made: NewBlock, { position, count }: Positions): void {
     const node = new ListNode(made, made.start, made.end, count, position);
     this.#nodes.insert(number, node);
-    this.#undo.push({
-      undo: () => {
-        this.#free(node);
-        this.#nodes.remove(number, number + 1);
-      },
-      settle: () => {},
+    this.#undo.pushUndo(() => {
+      this.#free(node);
+      this.#nodes.remove(number, number + 1);
     });
   }
 

@@ -49,6 +49,11 @@ export class Undo {
     this.#steps[this.#count++] = step;
   }
 
+  /** A step with nothing to describe or to free. */
+  pushUndo(undo: () => void): void {
+    this.push({ undo, settle: () => {} });
+  }
+
   get stepCount(): number {
     return this.#count;
   }

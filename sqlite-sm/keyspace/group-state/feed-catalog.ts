@@ -121,13 +121,13 @@ export class FeedCatalog {
 
   replace(feeds: readonly Feed[]): void {
     const before = this.all;
-    this.#undo.push({ undo: () => this.#use(before), settle: () => {} });
+    this.#undo.pushUndo(() => this.#use(before));
     this.#use(feeds);
   }
 
   update(feed: Feed, changes: Partial<FeedProgress>): void {
     const { progress } = feed;
-    this.#undo.push({ undo: () => Object.assign(feed, { progress }), settle: () => {} });
+    this.#undo.pushUndo(() => Object.assign(feed, { progress }));
     feed.progress = { ...progress, ...changes };
   }
 

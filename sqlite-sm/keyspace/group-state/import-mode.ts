@@ -70,7 +70,7 @@ export class ImportMode {
     const undo = (): void => {
       [this.state, this.lastPosition] = before;
     };
-    this.#undo.push({ undo, settle: () => {} });
+    this.#undo.pushUndo(undo);
     this.state = state;
     this.lastPosition = lastPosition;
   }

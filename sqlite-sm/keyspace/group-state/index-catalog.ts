@@ -125,7 +125,7 @@ export class IndexCatalog {
 
   replace(changes: Partial<Catalog>): void {
     const before = this.#state;
-    this.#undo.push({ undo: () => this.#use(before), settle: () => {} });
+    this.#undo.pushUndo(() => this.#use(before));
     this.#use({ ...before, ...changes });
   }
 

@@ -52,12 +52,9 @@ export class LibraryStore {
   replace(libraries: Iterable<Library>): void {
     const before = this.#libraries;
     const wasChanged = this.#isChanged;
-    this.#undo.push({
-      undo: () => {
-        this.#use(before);
-        this.#isChanged = wasChanged;
-      },
-      settle: () => {},
+    this.#undo.pushUndo(() => {
+      this.#use(before);
+      this.#isChanged = wasChanged;
     });
     const byName = [...libraries].sort((a, b) => (a.name < b.name ? -1 : 1));
     this.#use(new NameMap(byName.map((library) => [library.name, library])));
@@ -78,10 +75,7 @@ export class LibraryStore {
    */
   correct(): void {
     const before = this.#libraries;
-    this.#undo.push({
-      undo: () => this.#use(before),
-      settle: () => {},
-    });
+    this.#undo.pushUndo(() => this.#use(before));
     this.#read([...before.values()], true);
   }
 

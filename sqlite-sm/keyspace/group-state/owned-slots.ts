@@ -37,7 +37,7 @@ export class OwnedSlots {
   /** From now on the group owns exactly these slots, given in any order. */
   replace(ranges: readonly SlotRange[]): void {
     const before = this.#ranges;
-    this.#undo.push({ undo: () => this.load(before), settle: () => {} });
+    this.#undo.pushUndo(() => this.load(before));
     this.load(ranges);
   }
 

@@ -134,11 +134,8 @@ export class ProxySessions {
    */
   #saveForUndo(): void {
     const before = new Map(this.#sessions);
-    this.#undo.push({
-      undo: () => {
-        this.#sessions = before;
-      },
-      settle: () => {},
+    this.#undo.pushUndo(() => {
+      this.#sessions = before;
     });
   }
 

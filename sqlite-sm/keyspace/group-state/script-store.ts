@@ -97,7 +97,7 @@ export class ScriptStore {
   #setLastNumber(number: number): void {
     const before = this.#lastNumber;
     this.#lastNumber = number;
-    this.#onUndo(() => {
+    this.#undo.pushUndo(() => {
       this.#lastNumber = before;
     });
   }
@@ -109,7 +109,7 @@ export class ScriptStore {
     if (after === undefined) this.#removed.push(number);
     else this.#changed.add(sha1);
     this.#swap(before, after);
-    this.#onUndo(() => {
+    this.#undo.pushUndo(() => {
       this.#swap(after, before);
       if (after === undefined) this.#removed.pop();
       if (wasChanged) this.#changed.add(sha1);
@@ -134,10 +134,6 @@ export class ScriptStore {
   #countBytes({ source, isLoaded }: ScriptRow, sign: 1 | -1): void {
     this.#byteLength += sign * source.length;
     if (!isLoaded) this.#evaluatedBytes += sign * source.length;
-  }
-
-  #onUndo(undo: () => void): void {
-    this.#undo.push({ undo, settle: () => {} });
   }
 
   /** The changes since the last call. */

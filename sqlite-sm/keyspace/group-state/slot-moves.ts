@@ -249,7 +249,7 @@ export class SlotMoves {
 
   #replace(changes: Partial<MoveState>): void {
     const before = this.#state;
-    this.#undo.push({ undo: () => this.#use(before), settle: () => {} });
+    this.#undo.pushUndo(() => this.#use(before));
     this.#use({ ...before, ...changes });
   }
 

@@ -93,7 +93,7 @@ export class TwoPhaseState {
 
   #replace(locks: readonly SlotLock[], unacknowledged: readonly UnacknowledgedCommit[]): void {
     const before = [this.locks, this.unacknowledged] as const;
-    this.#undo.push({ undo: () => this.#use(...before), settle: () => {} });
+    this.#undo.pushUndo(() => this.#use(...before));
     this.#use(locks, unacknowledged);
   }
 

@@ -203,7 +203,7 @@ export class JsonDocument implements Collection {
     const restore = (): void => {
       large.sequence = before;
     };
-    undo.push({ undo: restore, settle: () => {} });
+    undo.pushUndo(restore);
   }
 
   #pack(pieces: readonly Piece[], capacity: number): void {

@@ -124,7 +124,7 @@ export class SegmentList {
       this.#insert(at, removed);
       this.#cache.recount();
     };
-    this.#undo.push({ undo, settle: () => {} });
+    this.#undo.pushUndo(undo);
   }
 
   /** As `StreamPage.remove`. The page must be in memory. */
