@@ -1,6 +1,7 @@
 // The dictionaries of FT.DICTADD and the synonyms of indexes, as the catalog stores them.
 
 import { Buffer } from 'node:buffer';
+import { lowerBound } from '../../base/lower-bound.js';
 
 /** Strings are latin1. Its JSON is in live.db, so the names of its members stay. */
 export interface WordList {
@@ -23,13 +24,7 @@ export function isValidTerm(term: string): boolean {
 
 /** The number of words that are less than this one. */
 export function rankOf(words: readonly string[], word: string): number {
-  let [low, high] = [0, words.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (words[middle]! < word) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return lowerBound(words.length, (at) => words[at]! < word);
 }
 
 /** A copy with the given words, or without them. */

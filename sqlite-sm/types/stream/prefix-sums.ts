@@ -1,6 +1,6 @@
 // The running totals of a list of sizes. Changes at both ends of the list are cheap.
 
-import { lowerBound } from './stream-segment.js';
+import { lowerBound } from '../../base/lower-bound.js';
 
 export class PrefixSums {
   total = 0;

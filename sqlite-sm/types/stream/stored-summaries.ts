@@ -3,8 +3,9 @@
 // Rows of groups and pending entries lie between those of entries, and a start has to read them. So
 // a segment is stored in pieces around such rows or, if it has many, after they have been deleted.
 
+import { lowerBound } from '../../base/lower-bound.js';
 import type { Eviction } from '../../memory/large-values.js';
-import { lowerBound, type Segment, summarize } from './stream-segment.js';
+import { type Segment, summarize } from './stream-segment.js';
 
 const piecesMax = 8;
 const checkedAtOnce = 64;

@@ -11,6 +11,7 @@ import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import type { ColdData } from '../../base/cold-data.js';
 import type { ColdRange } from '../../base/cold-range.js';
+import { lowerBound } from '../../base/lower-bound.js';
 import type { Eviction } from '../../memory/large-values.js';
 import { PageCursor } from './page-cursor.js';
 import { onRangeRead } from './scans.js';
@@ -19,7 +20,7 @@ import { SegmentList } from './segment-list.js';
 import { StoredSummaries } from './stored-summaries.js';
 import type { StreamId } from './stream-ids.js';
 import type { StreamPage } from './stream-page.js';
-import { lowerBound, Segment } from './stream-segment.js';
+import { Segment } from './stream-segment.js';
 import { ReusedBuffer } from './stream-texts.js';
 
 /** The memory of a segment without its page. */

@@ -1,6 +1,7 @@
 // Selects the best matches, by score and then by name. The summary of a block of details gives its
 // highest score, so a query scans only the blocks that contain a result.
 
+import { lowerBound } from '../../base/lower-bound.js';
 import type { KeyBlock } from '../../memory/sorted-entries.js';
 import type { SortedRows } from './dictionary.js';
 import type { Matches } from './matching.js';
@@ -31,7 +32,7 @@ export function bestOf(
 ): Hit[] {
   const queue: Cursor[] = [];
   const enqueue = (cursor: Cursor): void => {
-    const place = bisect(0, queue.length, (at) => worstFirst(queue[at]!, cursor) < 0);
+    const place = lowerBound(queue.length, (at) => worstFirst(queue[at]!, cursor) < 0);
     queue.splice(place, 0, cursor);
     if (queue.length > count) queue.shift();
   };
@@ -52,17 +53,6 @@ export function bestOf(
     if (cursor.left > 0) enqueue(cursor);
   }
   return hits;
-}
-
-/** The first position for which `isBefore` is false. */
-function bisect(first: number, end: number, isBefore: (at: number) => boolean): number {
-  let low = first;
-  for (let high = end; low < high; ) {
-    const middle = (low + high) >>> 1;
-    if (isBefore(middle)) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }
 
 function worstFirst(a: Cursor, b: Cursor): number {

@@ -2,6 +2,7 @@
 // copy or an undo only has to keep the old one.
 
 import { type DeferredElements, type Element, makeElement } from '../../../base/element.js';
+import { lowerBound } from '../../../base/lower-bound.js';
 import { fitsOneLoad, type Large } from '../../../memory/large-values.js';
 import { headBytes, type Piece } from './piece.js';
 
@@ -50,13 +51,7 @@ export class Sequence {
   /** The index of the first piece with at least this number. */
   indexFrom(number: number): number {
     const { pieces } = this;
-    let low = 0;
-    for (let high = pieces.length; low < high; ) {
-      const middle = (low + high) >>> 1;
-      if (pieces[middle]!.number < number) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return lowerBound(pieces.length, (at) => pieces[at]!.number < number);
   }
 }
 
