@@ -6,6 +6,7 @@
 // one is in.
 
 import { Buffer } from 'node:buffer';
+import { uint32At } from '../../resp/internal.js';
 
 /** 0xad93d23594c935a9, bits reflected. */
 const polynomialLow = 0xac4bc9b5 | 0;
@@ -46,8 +47,8 @@ export class Crc64 {
     const { length } = bytes;
     let at = 0;
     for (; at + 8 <= length; at += 8) {
-      const a = low ^ int32At(bytes, at);
-      const b = high ^ int32At(bytes, at + 4);
+      const a = low ^ uint32At(bytes, at);
+      const b = high ^ uint32At(bytes, at + 4);
       const a0 = 1792 + (a & 255);
       const a1 = 1536 + ((a >>> 8) & 255);
       const a2 = 1280 + ((a >>> 16) & 255);
@@ -92,13 +93,4 @@ export class Crc64 {
     bytes.writeInt32LE(this.#high, 4);
     return bytes;
   }
-}
-
-function int32At(bytes: Uint8Array, at: number): number {
-  return (
-    (bytes[at] as number) |
-    ((bytes[at + 1] as number) << 8) |
-    ((bytes[at + 2] as number) << 16) |
-    ((bytes[at + 3] as number) << 24)
-  );
 }

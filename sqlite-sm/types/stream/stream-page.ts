@@ -8,6 +8,7 @@
 
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
+import { uint32At } from '../../../resp/internal.js';
 import { compareName, putBytes } from '../../base/bytes.js';
 
 /** What a slot can address. A longer page has a single record. */
@@ -83,7 +84,7 @@ export class StreamPage {
   }
 
   numberAt(offset: number): number {
-    return this.#baseNumber + readWord(this.bytes, offset);
+    return this.#baseNumber + uint32At(this.bytes, offset);
   }
 
   nameStartAt(offset: number): number {
@@ -95,7 +96,7 @@ export class StreamPage {
   }
 
   endAt(offset: number): number {
-    return this.valueStartAt(offset) + readWord(this.bytes, offset + valueLengthAt);
+    return this.valueStartAt(offset) + uint32At(this.bytes, offset + valueLengthAt);
   }
 
   numberOf(index: number): number {
@@ -179,9 +180,4 @@ export class StreamPage {
     this.bytes[at] = offset;
     this.bytes[at + 1] = offset >>> 8;
   }
-}
-
-function readWord(bytes: Buffer, at: number): number {
-  const low = bytes[at]! | (bytes[at + 1]! << 8);
-  return (low | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0;
 }

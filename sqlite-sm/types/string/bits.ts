@@ -1,5 +1,7 @@
 // The bits of strings. Bit 0 is the highest one of the first byte, as SETBIT counts them.
 
+import { bitCount } from '../../base/bit-count.js';
+
 /** How many bits of a byte are set. */
 const setBits = new Uint8Array(256);
 for (let byte = 1; byte < 256; byte++) {
@@ -22,12 +24,6 @@ function wordsBetween(
   return { start, words };
 }
 
-function countInWord(word: number): number {
-  const pairs = word - ((word >>> 1) & 0x55555555);
-  const fours = (pairs & 0x33333333) + ((pairs >>> 2) & 0x33333333);
-  return Math.imul((fours + (fours >>> 4)) & 0x0f0f0f0f, 0x01010101) >>> 24;
-}
-
 function countInBytes(bytes: Uint8Array, first: number, end: number): number {
   let count = 0;
   for (let at = first; at < end; at++) count += setBits[bytes[at] as number] as number;
@@ -41,7 +37,7 @@ export function countSetBits(bytes: Uint8Array, first: number, end: number): num
   const lastByte = (end - 1) >>> 3;
   const { start, words } = wordsBetween(bytes, firstByte, lastByte + 1);
   let count = countInBytes(bytes, firstByte, start);
-  for (let at = 0; at < words.length; at++) count += countInWord(words[at] as number);
+  for (let at = 0; at < words.length; at++) count += bitCount(words[at] as number);
   count += countInBytes(bytes, start + 4 * words.length, lastByte + 1);
   const before = (bytes[firstByte] as number) >>> (8 - (first & 7));
   const behind = (bytes[lastByte] as number) & (0xff >>> (((end - 1) & 7) + 1));
