@@ -12,26 +12,18 @@ const definition = `CREATE TABLE scripts (
   source BLOB NOT NULL
 )`;
 
-export class ScriptTable {
-  readonly #database: Database;
-  #exists: boolean;
-
-  constructor(database: Database) {
-    this.#database = database;
-    this.#exists = hasTable(database, 'scripts');
-  }
-
-  save(scripts: readonly ScriptRow[], removed: readonly number[]): void {
-    if (scripts.length === 0 && removed.length === 0) return;
-    const database = this.#database;
-    if (!this.#exists) database.execute(definition);
-    this.#exists = true;
-    const remove = database.prepareWrite('DELETE FROM scripts WHERE number = ?');
-    for (const number of removed) remove.run(number);
-    const put = database.prepareWrite('INSERT OR REPLACE INTO scripts VALUES (?, ?, ?, ?)');
-    for (const { number, sha1, isLoaded, source } of scripts) {
-      put.run(number, Buffer.from(sha1), Number(isLoaded), Buffer.from(source, 'latin1'));
-    }
+export function saveScripts(
+  database: Database,
+  scripts: readonly ScriptRow[],
+  removed: readonly number[],
+): void {
+  if (scripts.length === 0 && removed.length === 0) return;
+  if (!hasTable(database, 'scripts')) database.execute(definition);
+  const remove = database.prepareWrite('DELETE FROM scripts WHERE number = ?');
+  for (const number of removed) remove.run(number);
+  const put = database.prepareWrite('INSERT OR REPLACE INTO scripts VALUES (?, ?, ?, ?)');
+  for (const { number, sha1, isLoaded, source } of scripts) {
+    put.run(number, Buffer.from(sha1), Number(isLoaded), Buffer.from(source, 'latin1'));
   }
 }
 

@@ -5,7 +5,7 @@
 import type { RecordPlace } from '../../base/command-codec.js';
 import { databaseCount } from '../../base/command-codec.js';
 import type { SlotRange } from '../../base/slot-ranges.js';
-import type { Database, WriteStatement } from '../database.js';
+import type { Database } from '../database.js';
 import {
   firstSpaceOf,
   hasTable,
@@ -18,7 +18,7 @@ import {
 import type { SessionRow, StateHead, StoredState, WriteBackHead } from './disk.js';
 import { readFeeds, saveFeeds } from './feed-tables.js';
 import { readLibraries, saveLibraries } from './library-table.js';
-import { readScripts, ScriptTable } from './script-table.js';
+import { readScripts, saveScripts } from './script-table.js';
 import { loadTwoPhaseState, saveTwoPhaseState } from './two-phase-table.js';
 
 /** The definitions of the tables whose only row is a text. */
@@ -27,8 +27,7 @@ type TextTable = keyof typeof textTables;
 
 export class StateTables {
   readonly #database: Database;
-  readonly #statements: Statements;
-  readonly #scripts: ScriptTable;
+  readonly #statements: ReturnType<typeof prepareStatements>;
   /** As in the file. */
   #spaces: readonly number[];
   #ownedSlots: readonly SlotRange[];
@@ -41,7 +40,6 @@ export class StateTables {
   constructor(database: Database, found: StateHead) {
     this.#database = database;
     this.#statements = prepareStatements(database);
-    this.#scripts = new ScriptTable(database);
     this.#spaces = found.spaces;
     this.#ownedSlots = found.ownedSlots;
     const { slotMoves = '', importMode = '', indexes = '' } = found;
@@ -53,13 +51,13 @@ export class StateTables {
 
   /** Returns the spaces that no database has any more. */
   save(head: WriteBackHead): number[] {
-    const { put, remove } = this.#statements;
+    const { put, remove, saveMeta } = this.#statements;
     for (const session of head.closedSessions) remove.run(session);
     for (const row of head.sessions) {
       const { session, incarnation, server, lastTaken, confirmed, replies } = row;
       put.run(session, incarnation, server, lastTaken, confirmed, replies);
     }
-    this.#scripts.save(head.scripts, head.removedScripts);
+    saveScripts(this.#database, head.scripts, head.removedScripts);
     if (head.libraries !== undefined) saveLibraries(this.#database, head.libraries);
     this.#saveOwnedSlots(head.ownedSlots);
     // Slots move only when all members of the group know this table.
@@ -69,12 +67,8 @@ export class StateTables {
     this.#saveFeeds(head);
     this.#saveTwoPhaseState(head.rounds ?? new Uint8Array(), head.applyVersion);
     this.#saveLeftOut(head.leftOut ?? []);
-    this.#saveMeta(head);
+    saveMeta.run(head.applyVersion, head.index, head.term, head.stamp, head.counter);
     return this.#saveSpaces(head.spaces);
-  }
-
-  #saveMeta({ applyVersion, index, term, stamp, counter }: StateHead): void {
-    this.#statements.saveMeta.run(applyVersion, index, term, stamp, counter);
   }
 
   #saveOwnedSlots(slots: readonly SlotRange[]): void {
@@ -205,14 +199,7 @@ function readSessions(database: Database): SessionRow[] {
     });
 }
 
-interface Statements {
-  readonly saveMeta: WriteStatement;
-  readonly setSpace: WriteStatement;
-  readonly put: WriteStatement;
-  readonly remove: WriteStatement;
-}
-
-function prepareStatements(database: Database): Statements {
+function prepareStatements(database: Database) {
   return {
     saveMeta: database.prepareWrite(
       `UPDATE meta
