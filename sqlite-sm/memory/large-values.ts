@@ -34,8 +34,6 @@ export interface Large {
    * memory before a write-back.
    */
   evict?(eviction: Eviction): boolean;
-  /** @internal It may leave memory as a whole. Default: it has `leavableBytes` and no `evict`. */
-  readonly leavesWhole?: boolean;
   /** It is worth a graph, which finds it in `LargeValues.watched`. */
   readonly isWatched?: boolean;
   /** In no time, however large it is. */

@@ -52,7 +52,7 @@ export class ColdCollections {
     const mayLeave =
       large === undefined
         ? length >= valueInFileBytesMin
-        : (large.leavesWhole ?? (large.evict === undefined && (large.leavableBytes ?? 0) > 0));
+        : large.evict === undefined && (large.leavableBytes ?? 0) > 0;
     if (!mayLeave || !blocks.isEvictable(entry)) {
       return large !== undefined && this.evictParts(keys, entry);
     }
