@@ -372,10 +372,7 @@ export function packedPieces(reply: Reply, byteLength: number): Buffer[] {
  * bytes. Throws `MalformedReplyError`.
  */
 export function unpackReply(bytes: Buffer): Reply {
-  const reader = new Reader(bytes);
-  const reply = reader.readReply(0);
-  reader.expectEnd();
-  return reply;
+  return unpackToSend(bytes, Number.POSITIVE_INFINITY);
 }
 
 /**
@@ -513,7 +510,7 @@ class Reader {
         return byProtocol(resp2, resp3);
       }
       case tag.pairs:
-        return this.#readScored(level) ?? pairsReply(this.#readEntries(level));
+        return this.#readBulks('pairs', level) ?? pairsReply(this.#readEntries(level));
       case tag.pairMap:
         return pairMapReply(this.#readEntries(level));
       default:
@@ -565,59 +562,38 @@ class Reader {
     return text.startsWith('-') ? -BigInt(`0x${text.slice(1)}`) : BigInt(`0x${text}`);
   }
 
-  /** Undefined: there is something else in it, or an end is missing. */
+  /**
+   * Of `pairs`, each is a bulk string and a double. Undefined: there is something else in it, or an
+   * end is missing.
+   */
   #readBulks(as: BulksReply['as'], level: number): BulksReply | undefined {
     if (level < this.#bulksLevel || level === levelsMax) return undefined;
     const bytes = this.#bytes;
-    const end = this.#endOfBulks(as === 'map');
+    const end = this.#endOfBulks(as);
     if (end === undefined) return undefined;
     const bulks = new BulkWriter();
     for (let at = this.#offset + 4; at < end; ) {
       const start = at + headBytes;
       at = start + bytes.readUInt32LE(at + 1);
       bulks.add(bytes, start, at);
+      if (as !== 'pairs') continue;
+      bulks.addDouble(bytes.readDoubleLE(at + 1));
+      at += numberBytes;
     }
     this.#offset = end;
     return bulks.reply(as);
   }
 
-  /** As `#readBulks`, for bulk strings with doubles. */
-  #readScored(level: number): BulksReply | undefined {
-    if (level < this.#bulksLevel || level === levelsMax) return undefined;
-    const bytes = this.#bytes;
-    const end = this.#endOfScored();
-    if (end === undefined) return undefined;
-    const bulks = new BulkWriter();
-    for (let at = this.#offset + 4; at < end; at += numberBytes) {
-      const start = at + headBytes;
-      at = start + bytes.readUInt32LE(at + 1);
-      bulks.add(bytes, start, at);
-      bulks.addDouble(bytes.readDoubleLE(at + 1));
-    }
-    this.#offset = end;
-    return bulks.reply('pairs');
-  }
-
-  #endOfScored(): number | undefined {
+  #endOfBulks(as: BulksReply['as']): number | undefined {
     const bytes = this.#bytes;
     let at = this.#offset + 4;
     if (at > bytes.length) return undefined;
-    for (let left = bytes.readUInt32LE(at - 4); left > 0; left--) {
+    for (let left = bytes.readUInt32LE(at - 4) * (as === 'map' ? 2 : 1); left > 0; left--) {
       if (at + headBytes > bytes.length || bytes[at] !== tag.bulk) return undefined;
       at += headBytes + bytes.readUInt32LE(at + 1);
-      if (at + numberBytes > bytes.length || bytes[at] !== tag.double) return undefined;
+      if (as !== 'pairs') continue;
+      if (bytes[at] !== tag.double) return undefined;
       at += numberBytes;
-    }
-    return at;
-  }
-
-  #endOfBulks(isMap: boolean): number | undefined {
-    const bytes = this.#bytes;
-    let at = this.#offset + 4;
-    if (at > bytes.length) return undefined;
-    for (let left = bytes.readUInt32LE(at - 4) * (isMap ? 2 : 1); left > 0; left--) {
-      if (at + headBytes > bytes.length || bytes[at] !== tag.bulk) return undefined;
-      at += headBytes + bytes.readUInt32LE(at + 1);
     }
     return at > bytes.length ? undefined : at;
   }
