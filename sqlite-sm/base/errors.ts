@@ -44,3 +44,9 @@ export class IncompleteDatabaseError extends FatalMachineError {
     super('outdated', `Cannot read ${name}: ${interrupted}`);
   }
 }
+
+/** Any other error becomes the cause of a `resource` error with this message. */
+export function asFatal(error: unknown, message: string): FatalMachineError {
+  if (error instanceof FatalMachineError) return error;
+  return new FatalMachineError('resource', message, { cause: error });
+}

@@ -12,7 +12,7 @@ import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
 import type { MachineEntry } from '../apply/entry-runner.js';
 import type { FileDone } from '../base/effects.js';
-import { FatalMachineError } from '../base/errors.js';
+import { asFatal, FatalMachineError } from '../base/errors.js';
 import { KeyChanges } from '../keyspace/key-changes.js';
 import { Keyspace } from '../keyspace/keyspace.js';
 import { AccessClock } from '../memory/access-clock.js';
@@ -465,15 +465,8 @@ export class LiveState {
   fail(error: unknown, action?: string): FatalMachineError {
     this.#status = 'failed';
     this.#stopWork();
-    const failure =
-      error instanceof FatalMachineError
-        ? error
-        : new FatalMachineError(
-            'resource',
-            `Cannot ${action ?? `apply entries after index ${this.#appliedIndex}`}: ` +
-              `${String(error)}`,
-            { cause: error },
-          );
+    const what = action ?? `apply entries after index ${this.#appliedIndex}`;
+    const failure = asFatal(error, `Cannot ${what}: ${String(error)}`);
     this.#failure ??= failure;
     this.#disk.stopSnapshot(failure);
     this.#tellWaiting();

@@ -14,7 +14,7 @@ import type {
   MachineTimers,
 } from '../../base/effects.js';
 import type { Element } from '../../base/element.js';
-import { FatalMachineError, IncompleteDatabaseError } from '../../base/errors.js';
+import { asFatal, FatalMachineError, IncompleteDatabaseError } from '../../base/errors.js';
 import type { DatabaseOptions } from '../database.js';
 import { isDamage, isOfOtherTables, isOutdated } from '../error-kinds.js';
 import type { Disk, DiskDone, StoredState, WriteBackHead } from './disk.js';
@@ -518,10 +518,7 @@ export class SqliteDisk implements Disk {
     this.#migration.stop();
     // A damaged file is still damaged after a restart; without a marker it is not opened again.
     if (isDamage(error)) removeMarker(this.#options.files, this.#path);
-    const failure =
-      error instanceof FatalMachineError
-        ? error
-        : new FatalMachineError('resource', `Cannot ${action}: ${String(error)}`, { cause: error });
+    const failure = asFatal(error, `Cannot ${action}: ${String(error)}`);
     this.#snapshot?.stop(failure);
     return failure;
   }

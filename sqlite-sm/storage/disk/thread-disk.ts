@@ -8,7 +8,7 @@ import { Buffer } from 'node:buffer';
 import { toBuffer } from '../../base/bytes.js';
 import type { ColdRows, ElementRange } from '../../base/cold-data.js';
 import type { Element } from '../../base/element.js';
-import { FatalMachineError } from '../../base/errors.js';
+import { asFatal, FatalMachineError } from '../../base/errors.js';
 import { isDamage } from '../error-kinds.js';
 import type { Disk, DiskDone, SessionRow, StoredState, WriteBackHead } from './disk.js';
 import { packError, unpackError } from './error-codec.js';
@@ -383,11 +383,7 @@ export class ThreadDisk implements Disk {
     if (this.#status === 'failed' || this.#status === 'closed') return;
     this.#status = 'failed';
     this.#forgetWork();
-    this.#options.onFatal(
-      error instanceof FatalMachineError
-        ? error
-        : new FatalMachineError('resource', String(error), { cause: error }),
-    );
+    this.#options.onFatal(asFatal(error, String(error)));
   }
 
   #assertOpen(): void {
