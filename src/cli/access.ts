@@ -3,6 +3,7 @@
 
 import { type Access, onlyTls } from '../cluster/index.js';
 import { DirectoryError, firstLine, readRequiredFile } from '../disk/index.js';
+import type { ArgumentsOf } from './arguments.js';
 
 /** For yargs. The names are those of redis-cli where it has the option. */
 export const accessOptions = {
@@ -28,14 +29,7 @@ export const accessOptions = {
 } as const;
 
 /** These options as yargs returns them. */
-export interface AccessArguments {
-  readonly user?: string | undefined;
-  readonly passwordFile?: string | undefined;
-  readonly tls?: boolean | undefined;
-  readonly cacert?: string | undefined;
-  readonly cert?: string | undefined;
-  readonly key?: string | undefined;
-}
+export type AccessArguments = ArgumentsOf<typeof accessOptions>;
 
 /** Throws `DirectoryError`. */
 export function accessOf(args: AccessArguments): Access {

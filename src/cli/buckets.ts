@@ -6,17 +6,10 @@ import { filesOf } from '../backups/index.js';
 import { DirectoryError } from '../disk/index.js';
 import { bucketAddressOf } from '../options/index.js';
 import type * as Remote from '../remote-backups/index.js';
+import type { ArgumentsOf } from './arguments.js';
 import { checkFreeSpace, fullDiskError } from './disk-error.js';
 import { UsageError } from './exit.js';
 import { Progress } from './progress.js';
-
-export interface EncryptionArguments {
-  readonly encryptTo?: readonly string[] | undefined;
-}
-
-export interface DecryptionArguments {
-  readonly decryptionKeyFile?: string | undefined;
-}
 
 export const encryptionOptions = {
   'encrypt-to': {
@@ -26,12 +19,16 @@ export const encryptionOptions = {
   },
 } as const;
 
+export type EncryptionArguments = ArgumentsOf<typeof encryptionOptions>;
+
 export const decryptionOptions = {
   'decryption-key-file': {
     type: 'string',
     describe: 'The file with the age private key, for an encrypted backup or archive',
   },
 } as const;
+
+export type DecryptionArguments = ArgumentsOf<typeof decryptionOptions>;
 
 export function isBucket(text: string): boolean {
   return bucketAddressOf(text) !== undefined;

@@ -37,35 +37,22 @@ import {
   type WriteChunk,
   writeRdbFile,
 } from '../export/index.js';
-import type { AccessArguments } from './access.js';
 import { findArchive } from './archive/index.js';
-import {
-  type DecryptionArguments,
-  decryptionOptions,
-  type EncryptionArguments,
-  encryptionOptions,
-  fileUploader,
-  localSources,
-} from './buckets.js';
+import type { ArgumentsOf } from './arguments.js';
+import { decryptionOptions, encryptionOptions, fileUploader, localSources } from './buckets.js';
 import { fullDiskError, onDisk } from './disk-error.js';
 import { UsageError } from './exit.js';
+import type { ServerArguments } from './find-server.js';
 import { intactSources } from './intact-sources.js';
 import { writeJsonLines } from './load/write-export.js';
 import { bytesToRead, inMebibytes, Progress } from './progress.js';
 import { receiveRdbFile } from './rdb-receiver.js';
 import { withReplica } from './snapshot.js';
 
-export interface ExportArguments extends AccessArguments, EncryptionArguments, DecryptionArguments {
+export interface ExportArguments extends ServerArguments, ArgumentsOf<typeof exportOptions> {
   /** Does not exist yet. */
   readonly to: string;
-  /** `host:port` of any base port or replica. */
-  readonly connect?: string | undefined;
-  /** Sources from one cluster, as for `holt restore`. */
-  readonly from?: readonly string[] | undefined;
-  readonly format?: 'rdb' | 'jsonl' | undefined;
-  readonly match?: readonly string[] | undefined;
   readonly for: RdbFormat;
-  readonly withModules?: boolean | undefined;
 }
 
 /** For yargs, with `connectOptions`. */

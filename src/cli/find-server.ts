@@ -6,7 +6,8 @@ import { basename, dirname } from 'node:path';
 import { hasServer, ownMember, readIdentity, serverOf, serversIn } from '../datadir/index.js';
 import { DirectoryError } from '../disk/index.js';
 import { addressText } from '../options/index.js';
-import { type AccessArguments, accessOptions } from './access.js';
+import { accessOptions } from './access.js';
+import type { ArgumentsOf } from './arguments.js';
 import { defaultDirectory, localClusterDirectory, passwordPath } from './data-directory.js';
 import { UsageError } from './exit.js';
 import { shellWord } from './shell-word.js';
@@ -34,10 +35,7 @@ export const groupOption = {
   describe: "Which of the server's replicas, if it has several",
 } as const;
 
-export interface ServerArguments extends AccessArguments {
-  readonly connect?: string | undefined;
-  readonly dir?: string | undefined;
-}
+export type ServerArguments = ArgumentsOf<typeof connectOptions>;
 
 export interface Search {
   /**

@@ -15,6 +15,7 @@ export { type MemoryShares, memoryShares, memorySharesOf } from './memory-shares
 export { defaultText, topicOf } from './option-text.js';
 export { parseOption, rangeText } from './option-values.js';
 export {
+  type CamelCase,
   fieldOf,
   type OptionName,
   type OptionRow,

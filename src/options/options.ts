@@ -765,7 +765,7 @@ export const serverOptionTable = {
 type Table = typeof serverOptionTable;
 export type OptionName = keyof Table;
 
-type CamelCase<Name extends string> = Name extends `${infer Head}-${infer Tail}`
+export type CamelCase<Name extends string> = Name extends `${infer Head}-${infer Tail}`
   ? `${Head}${Capitalize<CamelCase<Tail>>}`
   : Name;
 

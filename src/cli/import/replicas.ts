@@ -2,6 +2,7 @@
 
 import { DirectoryError } from '../../disk/index.js';
 import { type Address, addressText, parseAddress } from '../../options/index.js';
+import type { ArgumentsOf } from '../arguments.js';
 import type { Endpoint } from './endpoint.js';
 import type { Source } from './source.js';
 
@@ -15,9 +16,7 @@ export const skipOption = {
   },
 } as const;
 
-export interface SkipArguments {
-  readonly skipReplica?: readonly string[] | undefined;
-}
+export type SkipArguments = ArgumentsOf<typeof skipOption>;
 
 export type Info = ReadonlyMap<string, string>;
 

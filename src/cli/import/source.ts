@@ -5,6 +5,7 @@ import { keySlot, slotCount } from '../../../sqlite-sm/internal.js';
 import type { Access } from '../../cluster/index.js';
 import { DirectoryError, firstLine, readRequiredFile } from '../../disk/index.js';
 import { type Address, addressText, parseAddress } from '../../options/index.js';
+import type { ArgumentsOf } from '../arguments.js';
 import { bySize, Endpoint, slotsMoved } from './endpoint.js';
 import { Exclusion } from './exclusion.js';
 import type { Key } from './target.js';
@@ -34,14 +35,7 @@ export const sourceOptions = {
   },
 } as const;
 
-export interface SourceArguments {
-  readonly sourcePasswordFile?: string | undefined;
-  readonly sourceCacert?: string | undefined;
-  readonly sourceCert?: string | undefined;
-  readonly sourceKey?: string | undefined;
-  readonly sourceMaster?: string | undefined;
-  readonly sentinelPasswordFile?: string | undefined;
-  readonly sentinelUser?: string | undefined;
+export interface SourceArguments extends ArgumentsOf<typeof sourceOptions> {
   readonly exclude?: readonly string[] | undefined;
 }
 

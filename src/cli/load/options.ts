@@ -1,6 +1,7 @@
 // The options of `holt import` for CSV and JSON, and how such a file is told from an RDB file.
 
 import fs from 'node:fs';
+import type { ArgumentsOf } from '../arguments.js';
 import type { ServerArguments } from '../find-server.js';
 import { textAt } from '../import/import-file.js';
 
@@ -32,25 +33,11 @@ export const loadOptions = {
   unquoted: { type: 'boolean', describe: 'CSV: quotation marks are ordinary characters' },
 } as const;
 
-export interface CsvArguments {
-  readonly delimiter?: string | undefined;
-  readonly headerLine?: number | undefined;
-  readonly columns?: string | undefined;
-  readonly decimal?: 'point' | 'comma' | undefined;
-  readonly text?: readonly string[] | undefined;
-  readonly null?: readonly string[] | undefined;
-  readonly unquoted?: boolean | undefined;
-}
+export type LoadOptions = ArgumentsOf<typeof loadOptions>;
 
-export interface LoadArguments extends CsvArguments, ServerArguments {
+export interface LoadArguments extends LoadOptions, ServerArguments {
   /** A path, or `-` for standard input. */
   readonly file: string;
-  readonly keyTemplate?: string | undefined;
-  readonly as?: 'json' | 'hash' | undefined;
-  readonly index?: string | undefined;
-  readonly dryRun?: boolean | undefined;
-  readonly format?: 'csv' | 'tsv' | 'jsonl' | 'json' | undefined;
-  readonly encoding?: string | undefined;
   readonly replace?: boolean | undefined;
   readonly database?: number | undefined;
   readonly exclude?: readonly string[] | undefined;

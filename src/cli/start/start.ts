@@ -27,6 +27,7 @@ import {
   type ServerOptions,
 } from '../../options/index.js';
 import { assertUnused, ownAddress, serve, sizeThreadPool } from '../../server/index.js';
+import type { ArgumentsOf } from '../arguments.js';
 import { defaultDirectory, passwordPath } from '../data-directory.js';
 import { layoutSize } from '../init.js';
 import { checkNotCutShort } from '../recover.js';
@@ -72,13 +73,8 @@ export const startOptions = {
   },
 } as const;
 
-type StartArguments = Readonly<Record<string, unknown>> & {
-  readonly file?: string | undefined;
-  readonly port?: string | undefined;
-  readonly new?: boolean | undefined;
-  readonly groups?: number | undefined;
-  readonly servers?: number | undefined;
-};
+type StartArguments = Readonly<Record<string, unknown>> &
+  ArgumentsOf<typeof startOptions> & { readonly file?: string | undefined };
 
 /** Throws `DirectoryError`. */
 export async function runStart(args: StartArguments): Promise<void> {

@@ -1,5 +1,6 @@
 // The command line of `holt undo`. The rest of this folder is loaded only when the command runs.
 
+import type { ArgumentsOf } from '../arguments.js';
 import { decryptionOptions } from '../buckets.js';
 import { connectOptions } from '../find-server.js';
 import { untilOption } from '../history/index.js';
@@ -31,3 +32,5 @@ export const undoOptions = {
   ...decryptionOptions,
   ...connectOptions,
 } as const;
+
+export type UndoArguments = ArgumentsOf<typeof undoOptions>;

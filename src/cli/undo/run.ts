@@ -5,11 +5,10 @@ import { tmpdir } from 'node:os';
 import { AdminReplyError } from '../../cluster/index.js';
 import { DirectoryError, makeScratch } from '../../disk/index.js';
 import type { ClusterStatus } from '../../metadata/index.js';
-import type { DecryptionArguments } from '../buckets.js';
 import { isConfirmed } from '../confirmation.js';
 import { DiskError, fullDiskError, onDisk } from '../disk-error.js';
 import { UsageError } from '../exit.js';
-import { type Connected, findServer, type ServerArguments } from '../find-server.js';
+import { type Connected, findServer } from '../find-server.js';
 import { buildPastCluster } from '../history/index.js';
 import { Endpoint } from '../import/endpoint.js';
 import { checkBasePort } from '../import/target.js';
@@ -17,16 +16,10 @@ import { Progress } from '../progress.js';
 import { say } from '../say.js';
 import { shellWord } from '../shell-word.js';
 import { withReplica } from '../snapshot.js';
+import type { UndoArguments } from './options.js';
 import { isSavedPast, readSavedPast, type SavedPast, savePast } from './saved-past.js';
-import { Scope, type ScopeArguments } from './scope.js';
+import { Scope } from './scope.js';
 import { Undo } from './undo.js';
-
-export interface UndoArguments extends ServerArguments, ScopeArguments, DecryptionArguments {
-  readonly until?: string | undefined;
-  readonly from?: readonly string[] | undefined;
-  readonly dryRun?: boolean | undefined;
-  readonly yes?: boolean | undefined;
-}
 
 const answerMs = 300_000;
 /** Even an idle archive is newer. One that has stopped must not revert days of writes. */

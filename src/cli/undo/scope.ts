@@ -2,13 +2,9 @@
 
 import { databaseCount, matchesGlob, stagedKeyPrefix } from '../../../sqlite-sm/internal.js';
 import { UsageError } from '../exit.js';
+import type { UndoArguments } from './options.js';
 
-export interface ScopeArguments {
-  readonly match?: readonly string[] | undefined;
-  readonly database?: readonly number[] | undefined;
-  readonly replace?: boolean | undefined;
-  readonly delete?: boolean | undefined;
-}
+export type ScopeArguments = Pick<UndoArguments, 'match' | 'database' | 'replace' | 'delete'>;
 
 export class Scope {
   readonly databases: readonly number[];

@@ -1,12 +1,12 @@
 // Infers the types of CSV columns. A column has numbers only if all of its sampled values are ones.
 
 import { shellWord } from '../../shell-word.js';
-import type { CsvArguments } from '../options.js';
+import type { LoadOptions } from '../options.js';
 import { lineError, quoted, type Report, shortened } from '../report.js';
 
 export type ColumnType = 'text' | 'number' | 'boolean';
 /** Undefined: a point, and no groups of digits. `unknown`: the same, but 1.234 is not a number. */
-export type Decimal = CsvArguments['decimal'] | 'unknown';
+export type Decimal = LoadOptions['decimal'] | 'unknown';
 
 export interface Cell {
   readonly line: number;

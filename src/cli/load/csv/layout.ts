@@ -2,7 +2,7 @@
 
 import { DirectoryError } from '../../../disk/index.js';
 import { UsageError } from '../../exit.js';
-import type { CsvArguments } from '../options.js';
+import type { LoadOptions } from '../options.js';
 import { type CsvRecord, CsvSplitter, isFilled } from './records.js';
 
 export interface Layout {
@@ -21,7 +21,7 @@ const delimiters = ['\t', '; ', ';', '|', ', ', ','];
 const recordsMax = 200;
 
 /** `head`: the start of the file. `keyFields`: names that the header should have. */
-export function findLayout(head: string, keyFields: readonly string[], args: CsvArguments): Layout {
+export function findLayout(head: string, keyFields: readonly string[], args: LoadOptions): Layout {
   const given = args.delimiter?.replace(/^(\\t|tab)$/, '\t');
   if (given !== undefined && !/^[^"\r\n\ufeff]+$/.test(given)) {
     throw new UsageError('--delimiter needs a character other than a quote or a line end');
@@ -48,7 +48,7 @@ export function findColumn(names: readonly string[], wanted: string): number {
   return names.findIndex((name) => name.trim().toLowerCase() === wanted.toLowerCase());
 }
 
-function hasHeader({ columns, headerLine }: CsvArguments): boolean {
+function hasHeader({ columns, headerLine }: LoadOptions): boolean {
   return columns === undefined || headerLine !== undefined;
 }
 
@@ -61,7 +61,7 @@ function tryLayout(
   head: string,
   delimiter: string,
   keyFields: readonly string[],
-  args: CsvArguments,
+  args: LoadOptions,
 ): Layout & { readonly score: number } {
   const records = firstRecords(head, delimiter, args);
   const hasKey = ({ cells }: CsvRecord): boolean =>
@@ -84,7 +84,7 @@ function tryLayout(
   return { delimiter, header, width, score: rank * (recordsMax + 1) + fitting };
 }
 
-function firstRecords(head: string, delimiter: string, args: CsvArguments): CsvRecord[] {
+function firstRecords(head: string, delimiter: string, args: LoadOptions): CsvRecord[] {
   const { headerLine = 1, unquoted } = args;
   const text = head
     .split('\n')
