@@ -1,9 +1,9 @@
 // INFO memory: what the process uses, and the limits for its data.
 
-import { clientBytes, overheadBytes } from '../../frontend/index.js';
+import { clientBytes, overheadBytes, type ServerContext } from '../../frontend/index.js';
 import { coldDataMetrics } from './cold-data.js';
 import { idleMetrics } from './idle.js';
-import type { MetricSection } from './metric.js';
+import { constant, type Metric, type MetricColumns, type MetricSection } from './metric.js';
 
 /** As Redis shortens sizes: `512B`, `90.56M`. */
 function shortSize(bytes: number): string {
@@ -13,49 +13,37 @@ function shortSize(bytes: number): string {
 
 const sizeLetters = 'BKMGTP';
 
+/** A size in bytes, followed by its field `…_human`. */
+function withShortForm(size: MetricColumns & { read(context: ServerContext): number }): Metric[] {
+  const read = (context: ServerContext): string => shortSize(size.read(context));
+  return [size, { name: `${size.name}_human`, kind: 'text', meaning: 'The same, shortened', read }];
+}
+
 export const memorySection: MetricSection = {
   name: 'memory',
   title: 'Memory',
   metrics: [
-    {
+    ...withShortForm({
       name: 'used_memory',
       kind: 'gauge',
       unit: 'bytes',
       meaning: 'Memory of the process, without mapped files',
       read: ({ process }) => process.memoryBytes(),
-    },
-    {
-      name: 'used_memory_human',
-      kind: 'text',
-      meaning: 'The same, shortened',
-      read: ({ process }) => shortSize(process.memoryBytes()),
-    },
-    {
+    }),
+    ...withShortForm({
       name: 'used_memory_rss',
       kind: 'gauge',
       unit: 'bytes',
       meaning: 'Resident memory, including reclaimable mapped files',
       read: ({ process }) => process.residentBytes(),
-    },
-    {
-      name: 'used_memory_rss_human',
-      kind: 'text',
-      meaning: 'The same, shortened',
-      read: ({ process }) => shortSize(process.residentBytes()),
-    },
-    {
+    }),
+    ...withShortForm({
       name: 'used_memory_peak',
       kind: 'gauge',
       unit: 'bytes',
       meaning: 'The highest resident memory so far, with mapped files',
       read: ({ process }) => process.usage().memoryPeakBytes,
-    },
-    {
-      name: 'used_memory_peak_human',
-      kind: 'text',
-      meaning: 'The same, shortened',
-      read: ({ process }) => shortSize(process.usage().memoryPeakBytes),
-    },
+    }),
     {
       name: 'used_memory_peak_perc',
       kind: 'text',
@@ -65,19 +53,13 @@ export const memorySection: MetricSection = {
         return `${((process.memoryBytes() / memoryPeakBytes) * 100).toFixed(2)}%`;
       },
     },
-    {
+    ...withShortForm({
       name: 'total_system_memory',
       kind: 'gauge',
       unit: 'bytes',
       meaning: 'Memory of the machine',
       read: ({ process }) => process.systemMemoryBytes,
-    },
-    {
-      name: 'total_system_memory_human',
-      kind: 'text',
-      meaning: 'The same, shortened',
-      read: ({ process }) => shortSize(process.systemMemoryBytes),
-    },
+    }),
     {
       name: 'used_memory_startup',
       kind: 'gauge',
@@ -108,19 +90,13 @@ export const memorySection: MetricSection = {
       read: ({ process }) =>
         `${((process.data().bytes / process.memoryBytes()) * 100).toFixed(2)}%`,
     },
-    {
+    ...withShortForm({
       name: 'maxmemory',
       kind: 'gauge',
       unit: 'bytes',
       meaning: 'The option of that name; 0: no limit',
       read: ({ settings }) => settings.values.maxmemory,
-    },
-    {
-      name: 'maxmemory_human',
-      kind: 'text',
-      meaning: 'The same, shortened',
-      read: ({ settings }) => shortSize(settings.values.maxmemory),
-    },
+    }),
     {
       name: 'maxmemory_policy',
       kind: 'text',
@@ -168,19 +144,13 @@ export const memorySection: MetricSection = {
       meaning: 'Scripts that EVALSHA can run',
       read: ({ scripts }) => scripts().count,
     },
-    {
+    ...withShortForm({
       name: 'used_memory_scripts',
       kind: 'gauge',
       unit: 'bytes',
       meaning: 'Source of scripts and libraries. Calls keep no other memory',
       read: ({ scripts }) => scripts().bytes + scripts().libraryBytes,
-    },
-    {
-      name: 'used_memory_scripts_human',
-      kind: 'text',
-      meaning: 'The same, shortened',
-      read: ({ scripts }) => shortSize(scripts().bytes + scripts().libraryBytes),
-    },
+    }),
     {
       name: 'used_memory_scripts_eval',
       kind: 'gauge',
@@ -207,12 +177,7 @@ export const memorySection: MetricSection = {
       meaning: 'Texts of libraries',
       read: ({ scripts }) => scripts().libraryBytes,
     },
-    {
-      name: 'mem_allocator',
-      kind: 'text',
-      meaning: 'Always `libc`',
-      read: () => 'libc',
-    },
+    constant('mem_allocator', 'libc'),
     idleMetrics('memory'),
   ],
 };

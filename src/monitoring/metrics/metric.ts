@@ -4,7 +4,7 @@ import type { ServerContext } from '../../frontend/index.js';
 
 export type Value = string | number;
 
-interface MetricColumns {
+export interface MetricColumns {
   readonly name: string;
   /** A counter only rises, until a restart or CONFIG RESETSTAT. A gauge may rise and fall. */
   readonly kind: 'counter' | 'gauge' | 'text';
@@ -32,4 +32,15 @@ export interface MetricSection {
   /** Omitted at a proxy. */
   readonly isOfReplica?: true;
   readonly metrics: readonly Metric[];
+}
+
+/** A field that tools for Redis expect, and that has only one value in Holt. */
+export function constant(name: string, value: Value, reason?: string): Metric {
+  const isText = typeof value === 'string';
+  return {
+    name,
+    kind: isText ? 'text' : 'gauge',
+    meaning: `Always ${isText ? `\`${value}\`` : value}${reason ? `: ${reason}` : ''}`,
+    read: () => value,
+  };
 }

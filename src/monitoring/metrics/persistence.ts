@@ -4,7 +4,7 @@ import { lastSaveSeconds } from '../../frontend/index.js';
 import { archiveMetrics } from './archive.js';
 import { backupMetrics } from './backups.js';
 import { idleMetrics } from './idle.js';
-import type { MetricSection } from './metric.js';
+import { constant, type MetricSection } from './metric.js';
 
 /** -1 when there is no such time. */
 function wholeSeconds(milliseconds: number | undefined): number {
@@ -15,13 +15,8 @@ export const persistenceSection: MetricSection = {
   name: 'persistence',
   title: 'Persistence',
   metrics: [
-    {
-      name: 'loading',
-      kind: 'gauge',
-      meaning: 'Always 0: a server accepts clients when its state is loaded',
-      read: () => 0,
-    },
-    { name: 'async_loading', kind: 'gauge', meaning: 'Always 0', read: () => 0 },
+    constant('loading', 0, 'a server accepts clients when its state is loaded'),
+    constant('async_loading', 0),
     {
       name: 'rdb_changes_since_last_save',
       kind: 'gauge',
@@ -67,39 +62,15 @@ export const persistenceSection: MetricSection = {
       meaning: 'Duration of the running snapshot, or -1',
       read: ({ replica }) => wholeSeconds(replica?.snapshots.status().takingMs),
     },
+    constant('aof_enabled', 1, 'the Raft log holds every write'),
+    constant('aof_rewrite_in_progress', 0),
     {
-      name: 'aof_enabled',
-      kind: 'gauge',
-      meaning: 'Always 1: the Raft log holds every write',
-      read: () => 1,
-    },
-    { name: 'aof_rewrite_in_progress', kind: 'gauge', meaning: 'Always 0', read: () => 0 },
-    {
-      name: 'aof_last_rewrite_time_sec',
-      kind: 'gauge',
+      ...constant('aof_last_rewrite_time_sec', -1, 'the log is truncated, never rewritten'),
       unit: 's',
-      meaning: 'Always -1: the log is truncated, never rewritten',
-      read: () => -1,
     },
-    {
-      name: 'aof_current_rewrite_time_sec',
-      kind: 'gauge',
-      unit: 's',
-      meaning: 'Always -1',
-      read: () => -1,
-    },
-    {
-      name: 'aof_last_bgrewrite_status',
-      kind: 'text',
-      meaning: 'Always `ok`',
-      read: () => 'ok',
-    },
-    {
-      name: 'aof_last_write_status',
-      kind: 'text',
-      meaning: 'Always `ok`: the server exits if a write fails',
-      read: () => 'ok',
-    },
+    { ...constant('aof_current_rewrite_time_sec', -1), unit: 's' },
+    constant('aof_last_bgrewrite_status', 'ok'),
+    constant('aof_last_write_status', 'ok', 'the server exits if a write fails'),
     {
       name: 'aof_current_size',
       kind: 'gauge',
@@ -107,13 +78,7 @@ export const persistenceSection: MetricSection = {
       meaning: 'Size of the Raft log',
       read: ({ replica }) => replica?.raft().logBytes ?? 0,
     },
-    {
-      name: 'aof_base_size',
-      kind: 'gauge',
-      unit: 'bytes',
-      meaning: 'Always 0: no part of the log is permanent',
-      read: () => 0,
-    },
+    { ...constant('aof_base_size', 0, 'no part of the log is permanent'), unit: 'bytes' },
     idleMetrics('persistence'),
     {
       name: 'disk_free_bytes',

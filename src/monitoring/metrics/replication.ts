@@ -1,7 +1,7 @@
 import { type GroupMember, shardId } from '../../cluster/index.js';
 import type { ReplicaContext, ServerContext } from '../../frontend/index.js';
 import { idleMetrics } from './idle.js';
-import type { MetricSection, Value } from './metric.js';
+import { constant, type MetricSection, type Value } from './metric.js';
 
 function isMaster({ topology }: ServerContext): boolean {
   return topology.master === topology.self;
@@ -146,12 +146,7 @@ export const replicationSection: MetricSection = {
       meaning: 'A connected follower; `offset` is the index up to which its log is durable',
       lines: linkedSlaves,
     },
-    {
-      name: 'master_failover_state',
-      kind: 'text',
-      meaning: 'Always `no-failover`',
-      read: () => 'no-failover',
-    },
+    constant('master_failover_state', 'no-failover'),
     {
       name: 'master_replid',
       kind: 'text',
@@ -174,12 +169,7 @@ export const replicationSection: MetricSection = {
         return isMaster(context) ? commitIndex : appliedIndex;
       },
     },
-    {
-      name: 'second_repl_offset',
-      kind: 'gauge',
-      meaning: 'Always -1',
-      read: () => -1,
-    },
+    constant('second_repl_offset', -1),
     {
       name: 'holt_followerN',
       kind: 'text',

@@ -3,7 +3,7 @@
 import { modulesAt, redisVersionAt } from '../../../sqlite-sm/internal.js';
 import type { ServerContext } from '../../frontend/index.js';
 import { idleMetrics } from './idle.js';
-import type { MetricSection } from './metric.js';
+import { constant, type MetricSection } from './metric.js';
 
 function upSeconds({ nowMs, process }: ServerContext): number {
   return Math.floor((nowMs() - process.startedAtMs) / 1000);
@@ -110,13 +110,7 @@ export const serverSection: MetricSection = {
       meaning: 'The same in whole days',
       read: (context) => Math.floor(upSeconds(context) / 86_400),
     },
-    {
-      name: 'hz',
-      kind: 'gauge',
-      unit: '1/s',
-      meaning: 'Always 10: how often a leader looks for expired keys',
-      read: () => 10,
-    },
+    { ...constant('hz', 10, 'how often a leader looks for expired keys'), unit: '1/s' },
     {
       name: 'configured_hz',
       kind: 'gauge',
