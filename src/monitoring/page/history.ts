@@ -4,8 +4,7 @@
 // They are aligned by their age, so the servers' clocks need not agree.
 
 import type { Timers } from '../../../raft/internal.js';
-import type { Reply } from '../../../resp/internal.js';
-import type { ExchangeMember } from '../../pubsub/index.js';
+import { JsonQuestions } from '../../pubsub/index.js';
 import type { Vitals } from '../vitals.js';
 import { figuresOf, lagOf, type Rates, ratesBetween } from './activity.js';
 import type { PastFigures } from './browser/overview.js';
@@ -22,34 +21,25 @@ type Sources = Pick<VitalsSources, 'messages' | 'vitals' | 'monotonicMs'> & {
   readonly timers: Pick<Timers, 'every'>;
 };
 
-const question = Buffer.from('history');
 const periodMs = 10_000;
 const samplesMax = 30;
 
 export class History {
   readonly #sources: Sources;
-  readonly #member: ExchangeMember;
+  readonly #questions: JsonQuestions<Sample[]>;
   readonly #cancel: () => void;
   #samples: readonly Sample[] = [];
   #last: Vitals | undefined;
 
   constructor(sources: Sources) {
     this.#sources = sources;
-    this.#member = sources.messages.join({
-      deliver: (_message, done) => done(0),
-      answer: ([word], done) =>
-        done(word?.equals(question) ? [Buffer.from(JSON.stringify(this.#own()))] : []),
-    });
+    this.#questions = new JsonQuestions(sources.messages, 'history', () => this.#own());
     this.#cancel = sources.timers.every(periodMs, () => this.#sample());
   }
 
   /** Of all servers that answer, oldest first. */
   async gather(): Promise<PastFigures[]> {
-    const own = this.#own();
-    const answers = await new Promise<readonly Reply[]>((resolve) =>
-      this.#member.ask([question], resolve),
-    );
-    const all = [...own, ...answers.flatMap(readSamples)];
+    const all = [this.#own(), ...(await this.#questions.ask())].flat();
     const past: PastFigures[] = [];
     // Not every server has sampled the last period yet.
     for (let atMs = -samplesMax * periodMs; atMs <= -periodMs; atMs += periodMs) {
@@ -63,7 +53,7 @@ export class History {
 
   stop(): void {
     this.#cancel();
-    this.#member.leave();
+    this.#questions.leave();
   }
 
   #own(): Sample[] {
@@ -87,10 +77,4 @@ export class History {
     };
     this.#samples = [...this.#samples, sample].slice(-samplesMax);
   }
-}
-
-/** Other ports, and servers of earlier releases, give an empty answer. */
-function readSamples(answer: Reply): Sample[] {
-  const [text] = Array.isArray(answer) ? answer : [];
-  return Buffer.isBuffer(text) ? JSON.parse(text.toString()) : [];
 }

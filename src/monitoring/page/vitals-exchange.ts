@@ -5,8 +5,7 @@
 // and is asked again. Other ports, and servers of earlier releases, give an empty answer.
 
 import { sleep, type Timers } from '../../../raft/internal.js';
-import type { Reply } from '../../../resp/internal.js';
-import type { ExchangeMember, MessageExchange } from '../../pubsub/index.js';
+import { JsonQuestions, type MessageExchange } from '../../pubsub/index.js';
 import type { Vitals } from '../vitals.js';
 
 export interface VitalsSources {
@@ -28,7 +27,6 @@ export interface Told {
   readonly failure?: string;
 }
 
-const question = Buffer.from('vitals');
 const ageMsMax = 3000;
 /** The pages of many servers may ask at the same time. */
 const takingMsMin = 500;
@@ -38,16 +36,13 @@ const ownMsMax = 1000;
 
 export class VitalsExchange {
   readonly #sources: VitalsSources;
-  readonly #member: ExchangeMember;
+  readonly #questions: JsonQuestions<Told>;
   #last: (Pick<Told, 'vitals' | 'failure'> & { readonly atMs: number }) | undefined;
   #taking: Promise<void> | undefined;
 
   constructor(sources: VitalsSources) {
     this.#sources = sources;
-    this.#member = sources.messages.join({
-      deliver: (_message, done) => done(0),
-      answer: (words, done) => done(this.#answer(words)),
-    });
+    this.#questions = new JsonQuestions(sources.messages, 'vitals', () => this.#answer());
   }
 
   /** The answers of the servers that gave one, with that of this server. */
@@ -57,7 +52,7 @@ export class VitalsExchange {
   }
 
   stop(): void {
-    this.#member.leave();
+    this.#questions.leave();
   }
 
   async #askOthers(): Promise<Told[]> {
@@ -67,10 +62,8 @@ export class VitalsExchange {
     return this.#ask();
   }
 
-  #ask(): Promise<Told[]> {
-    return new Promise((resolve) =>
-      this.#member.ask([question], (answers) => resolve(answers.flatMap(readTold))),
-    );
+  async #ask(): Promise<Told[]> {
+    return (await this.#questions.ask()).filter(({ server }) => typeof server === 'number');
   }
 
   #takeOwn(): Promise<void> {
@@ -83,11 +76,10 @@ export class VitalsExchange {
     });
   }
 
-  #answer([word]: readonly Buffer[]): Reply {
-    if (word === undefined || !word.equals(question)) return [];
+  #answer(): Told {
     const told = this.#told();
     this.#take();
-    return [Buffer.from(JSON.stringify(told))];
+    return told;
   }
 
   #told(): Told {
@@ -115,17 +107,5 @@ export class VitalsExchange {
         this.#taking = undefined;
       });
     return this.#taking;
-  }
-}
-
-/** This runs where the bytes of another server arrive, so it must not throw. */
-function readTold(answer: Reply): Told[] {
-  const [text] = Array.isArray(answer) ? answer : [];
-  if (!Buffer.isBuffer(text)) return [];
-  try {
-    const told = JSON.parse(text.toString()) as Told | null;
-    return typeof told?.server === 'number' ? [told] : [];
-  } catch {
-    return [];
   }
 }

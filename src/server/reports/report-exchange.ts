@@ -5,9 +5,8 @@
 // give an empty answer.
 
 import { sleep, type Timers } from '../../../raft/internal.js';
-import type { Reply } from '../../../resp/internal.js';
 import { type ReplicaReport, type ReportRequest, reportMsMax } from '../../cluster/index.js';
-import type { ExchangeMember, MessageExchange } from '../../pubsub/index.js';
+import { JsonQuestions, type MessageExchange } from '../../pubsub/index.js';
 
 export interface ReportExchangeOptions {
   readonly server: number;
@@ -32,7 +31,6 @@ interface Answer {
   readonly reports?: readonly ReplicaReport[];
 }
 
-const word = Buffer.from('replica-reports');
 const firstPauseMs = 5;
 const pauseMsMax = 250;
 /** A server is given up after so many questions in a row without an answer, and this time. */
@@ -45,20 +43,17 @@ const sentMax = 4;
 
 export class ReportExchange {
   readonly #options: ReportExchangeOptions;
-  readonly #member: ExchangeMember;
+  readonly #questions: JsonQuestions<Answer, Question>;
   readonly #answers = new Map<string, Answer>();
   readonly #sent: string[] = [];
 
   constructor(options: ReportExchangeOptions) {
     this.#options = options;
-    this.#member = options.messages.join({
-      deliver: (_message, done) => done(0),
-      answer: ([first, text], done) => {
-        const question = first?.equals(word) ? parse<Question>(text) : undefined;
-        const answer = question && this.#answer(question);
-        done(answer === undefined ? [] : [Buffer.from(JSON.stringify(answer))]);
-      },
-    });
+    this.#questions = new JsonQuestions(
+      options.messages,
+      'replica-reports',
+      (question) => question && this.#answer(question),
+    );
   }
 
   /** By server. Those that do not answer are left out. */
@@ -72,7 +67,8 @@ export class ReportExchange {
     const heard = () => ({ misses: 0, atMs: monotonicMs() });
     const waiting = new Map(servers.map((server) => [server, heard()]));
     for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(2 * pauseMs, pauseMsMax)) {
-      const answers = await this.#ask({ id, request, servers: [...waiting.keys()] });
+      const question = { id, request, servers: [...waiting.keys()] };
+      const answers = [this.#answer(question), ...(await this.#questions.ask(question))];
       for (const [server, last] of waiting) {
         const answer = answers.find((each) => each?.server === server);
         if (answer?.reports !== undefined) {
@@ -86,14 +82,6 @@ export class ReportExchange {
       if (waiting.size === 0) return results;
       await sleep(timers, pauseMs);
     }
-  }
-
-  async #ask(question: Question): Promise<(Answer | undefined)[]> {
-    const own = this.#answer(question);
-    const replies = await new Promise<readonly Reply[]>((resolve) =>
-      this.#member.ask([word, Buffer.from(JSON.stringify(question))], resolve),
-    );
-    return [own, ...replies.map((reply) => parse<Answer>((reply as readonly Reply[])[0]))];
   }
 
   #answer({ id, request, servers }: Question): Answer | undefined {
@@ -127,14 +115,5 @@ export class ReportExchange {
       });
     const outcomes = await Promise.allSettled(reports(request).map(inTime));
     return outcomes.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
-  }
-}
-
-/** This runs where the bytes of another server arrive, so it must not throw. */
-function parse<Value>(text: Reply | undefined): Value | undefined {
-  try {
-    return Buffer.isBuffer(text) ? (JSON.parse(text.toString()) ?? undefined) : undefined;
-  } catch {
-    return undefined;
   }
 }
