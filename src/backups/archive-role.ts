@@ -2,6 +2,7 @@
 // to all servers.
 
 import type { Clock, Timers } from '../../raft/internal.js';
+import { within } from '../cluster/index.js';
 import type { ArchiveFacts, ArchiveReport } from './archive-facts.js';
 import type { ArchiveJob } from './job.js';
 import type { Launcher } from './launcher.js';
@@ -62,9 +63,7 @@ export class ArchiveRole {
     this.stop();
     if (this.#job === undefined) return;
     launcher.tell('finish');
-    await new Promise<void>((resolve) => {
-      void this.#job!.then(timers.after(finishMsMax, resolve)).then(resolve);
-    });
+    await within(timers, finishMsMax, this.#job, undefined);
   }
 
   onReport({ status, lagMs }: ArchiveReport): void {

@@ -86,4 +86,5 @@ export {
 } from './shards.js';
 export { type Standing, StandingWatch } from './standing.js';
 export { Topology } from './topology.js';
+export { within } from './within.js';
 export { countInZone, nextServer, spreadOverZones } from './zones.js';

@@ -18,7 +18,7 @@ import {
   reserveBytes,
   SnapshotPort,
 } from '../backups/index.js';
-import type { ClusterView, ServerRecord } from '../cluster/index.js';
+import { type ClusterView, type ServerRecord, within } from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
 import { freeBytesForHistory, type Logger, memoryBudget } from '../group/index.js';
 import { metadataMember } from '../metadata/index.js';
@@ -220,12 +220,7 @@ export class ServerBackups {
       listBackups(place).then((records) => newestWhole(place.directory, records)),
       readHookOutcome(place),
     ]).catch(({ message }: Error) => message);
-    let cancel = (): void => {};
-    const late = new Promise<string>((done) => {
-      cancel = nodeTimers.after(lookMsMax, () => done('its disk does not answer'));
-    });
-    const found = await Promise.race([reading, late]);
-    cancel();
+    const found = await within(nodeTimers, lookMsMax, reading, 'its disk does not answer');
     if (typeof found === 'string') return found;
     this.#schedule.onFound(...found);
     return undefined;

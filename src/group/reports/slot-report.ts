@@ -2,7 +2,7 @@
 
 import { type RaftNode, sleep, type Timers } from '../../../raft/internal.js';
 import { type SqliteStateMachine, slotCount, slotsIn } from '../../../sqlite-sm/internal.js';
-import type { ReplicaSlots, SparseCounts } from '../../cluster/index.js';
+import { type ReplicaSlots, type SparseCounts, within } from '../../cluster/index.js';
 import { byMetric, type SlotLoad } from '../../statistics/index.js';
 import { confirmState } from '../confirmation.js';
 
@@ -45,11 +45,7 @@ async function sizesAtLeader(
   wantsBytes: boolean,
 ): Promise<ReplicaSlots['sizes']> {
   if (!node.isServing) return undefined;
-  const isCurrent = await new Promise<boolean>((resolve) => {
-    const cancel = timers.after(confirmMs, () => resolve(false));
-    void confirmState(node).then(resolve).then(cancel);
-  });
-  if (!isCurrent) return undefined;
+  if (!(await within(timers, confirmMs, confirmState(node), false))) return undefined;
   const slots = machine.ownedSlots;
   const keys = machine.keys.countBySlot();
   const bytes = new Float64Array(slotCount);

@@ -5,6 +5,7 @@
 // and is asked again. Other ports, and servers of earlier releases, give an empty answer.
 
 import { sleep, type Timers } from '../../../raft/internal.js';
+import { within } from '../../cluster/index.js';
 import { JsonQuestions, type MessageExchange } from '../../pubsub/index.js';
 import type { Vitals } from '../vitals.js';
 
@@ -47,7 +48,10 @@ export class VitalsExchange {
 
   /** The answers of the servers that gave one, with that of this server. */
   async askAll(): Promise<Told[]> {
-    const [others] = await Promise.all([this.#askOthers(), this.#takeOwn()]);
+    const [others] = await Promise.all([
+      this.#askOthers(),
+      within(this.#sources.timers, ownMsMax, this.#take(), undefined),
+    ]);
     return [this.#told(), ...others];
   }
 
@@ -64,16 +68,6 @@ export class VitalsExchange {
 
   async #ask(): Promise<Told[]> {
     return (await this.#questions.ask()).filter(({ server }) => typeof server === 'number');
-  }
-
-  #takeOwn(): Promise<void> {
-    return new Promise((resolve) => {
-      const cancel = this.#sources.timers.after(ownMsMax, resolve);
-      this.#take().then(() => {
-        cancel();
-        resolve();
-      });
-    });
   }
 
   #answer(): Told {

@@ -2,7 +2,7 @@
 
 import { nodeClock, nodeTimers, sleep } from '../../../raft/internal.js';
 import { sumOverFeeds } from '../../../sqlite-sm/internal.js';
-import { allMembers, ask, groupMemberOf } from '../../cluster/index.js';
+import { allMembers, ask, groupMemberOf, within } from '../../cluster/index.js';
 import { MemberAdministration, type ServerContext } from '../../frontend/index.js';
 import { confirmState } from '../../group/index.js';
 import { infoText } from '../../monitoring/index.js';
@@ -56,11 +56,7 @@ export function replicaContext(parts: ReplicaParts): ServerContext {
       },
       leases: parts.leases,
       history: parts.history,
-      confirmState: () =>
-        new Promise((resolve) => {
-          const cancel = nodeTimers.after(confirmMs, () => resolve(false));
-          void confirmState(node).then(resolve).then(cancel);
-        }),
+      confirmState: () => within(nodeTimers, confirmMs, confirmState(node), false),
       locks: parts.twoPhase.orphanedLocks,
       progress: {
         statistics: parts.measurements.raft,

@@ -1,15 +1,16 @@
 // Makes the reports about the whole cluster: slot usage, sharding risks and history.
 
 import { sleep } from '../../../raft/internal.js';
-import type {
-  ClusterReport,
-  ClusterView,
-  ReplicaEvents,
-  ReplicaRisks,
-  ReplicaSlots,
-  ReportRequest,
-  ShardingReport,
-  UnknownServer,
+import {
+  type ClusterReport,
+  type ClusterView,
+  type ReplicaEvents,
+  type ReplicaRisks,
+  type ReplicaSlots,
+  type ReportRequest,
+  type ShardingReport,
+  type UnknownServer,
+  within,
 } from '../../cluster/index.js';
 import type { Logger } from '../../group/index.js';
 import type { Answer, ClusterRequest, ClusterStatus } from '../../metadata/index.js';
@@ -112,10 +113,7 @@ export class ClusterReports {
   async #explain(missing: readonly number[]): Promise<UnknownServer[]> {
     if (missing.length === 0) return [];
     const { status, timers } = this.#options;
-    const known = await new Promise<ClusterStatus | undefined>((resolve) => {
-      const cancel = timers.after(statusMsMax, () => resolve(undefined));
-      void status().then(resolve).then(cancel);
-    });
+    const known = await within(timers, statusMsMax, status(), undefined);
     const versionOf = (at: number) => known?.servers.find(({ server }) => server === at)?.version;
     return missing.map((server) => ({
       server,

@@ -4,11 +4,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import { nodeTimers, type ReplicaId, type Snapshot } from '../../../raft/internal.js';
 import type { SnapshotOffer } from '../../backups/index.js';
-import type {
-  ClusterProblems,
-  GroupLeadership,
-  ReplicaReport,
-  ReportRequest,
+import {
+  type ClusterProblems,
+  type GroupLeadership,
+  type ReplicaReport,
+  type ReportRequest,
+  within,
 } from '../../cluster/index.js';
 import type { GroupStep, GroupStepDone, SlotStep } from '../../metadata/index.js';
 import type { PortReadings } from '../../monitoring/index.js';
@@ -104,15 +105,10 @@ export class RemoteReplica implements RunningReplica {
 
   read(wantsDetails: boolean, send: (readings: PortReadings) => void): void {
     if (this.#thread.isBlocked) return send(this.#readings);
-    void new Promise<void>((resolve) => {
-      const cancel = nodeTimers.after(readMsMax, resolve);
-      const take = (readings?: PortReadings): void => {
-        this.#readings = { ...this.#readings, ...readings };
-        cancel();
-        resolve();
-      };
-      void this.#worker.call('read', this.#group, wantsDetails).then(take);
-    }).then(() => send(this.#readings));
+    const reading = this.#worker.call('read', this.#group, wantsDetails).then((readings) => {
+      this.#readings = { ...this.#readings, ...readings };
+    });
+    void within(nodeTimers, readMsMax, reading, undefined).then(() => send(this.#readings));
   }
 
   /** The worker gets maps and options through `ServerState`. */
