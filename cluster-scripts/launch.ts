@@ -5,12 +5,11 @@
 // a server that ended.
 
 import type { ChildProcess } from 'node:child_process';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Failure } from './failure.js';
 import type { LocalCluster, LocalServer } from './local-cluster.js';
 import { lastLines, readableLine } from './log-file.js';
 import { logPath, requestStop, spawnServer, stopServers, untilStopped } from './server-process.js';
-import { ClusterProbe, type ClusterStatus } from './status.js';
+import { type ClusterStatus, pollStatus } from './status.js';
 import { WaitNotice } from './wait-notice.js';
 
 /** An election takes seconds. The time in which servers load their data does not count. */
@@ -78,27 +77,20 @@ export class Launch {
   async untilServing(goal: Goal = {}): Promise<void> {
     let deadline = performance.now() + serveTimeoutMs;
     const notice = new WaitNotice();
-    const probe = new ClusterProbe(this.#cluster);
-    try {
-      while (goal.ended?.aborted !== true) {
-        this.assertAlive();
-        const status = await probe.status();
-        if (this.#isReached(goal, status)) return;
-        const loading = loadingServers(status).filter((number) =>
-          this.servers.some((server) => server.number === number),
+    for await (const status of pollStatus(this.#cluster, pollMs, goal.ended)) {
+      this.assertAlive();
+      if (this.#isReached(goal, status)) return;
+      const loading = loadingServers(status).filter((number) =>
+        this.servers.some((server) => server.number === number),
+      );
+      if (loading.length > 0) deadline = performance.now() + serveTimeoutMs;
+      notice.waitsFor(awaitedText(status, loading));
+      if (performance.now() > deadline) {
+        throw new Failure(
+          `not every group serves after ${serveTimeoutMs / 1000} s: ` +
+            'see `cluster status` and `cluster logs N`',
         );
-        if (loading.length > 0) deadline = performance.now() + serveTimeoutMs;
-        notice.waitsFor(awaitedText(status, loading));
-        if (performance.now() > deadline) {
-          throw new Failure(
-            `not every group serves after ${serveTimeoutMs / 1000} s: ` +
-              'see `cluster status` and `cluster logs N`',
-          );
-        }
-        await sleep(pollMs);
       }
-    } finally {
-      probe.close();
     }
   }
 
@@ -198,11 +190,8 @@ function awaitedText({ groups }: ClusterStatus, loading: readonly number[]): str
  */
 export async function untilSpread(cluster: LocalCluster): Promise<void> {
   const deadline = performance.now() + spreadTimeoutMs;
-  const probe = new ClusterProbe(cluster);
-  try {
-    while (!isSpread(await probe.status()) && performance.now() < deadline) await sleep(pollMs);
-  } finally {
-    probe.close();
+  for await (const status of pollStatus(cluster, pollMs)) {
+    if (isSpread(status) || performance.now() >= deadline) return;
   }
 }
 

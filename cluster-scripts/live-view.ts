@@ -8,9 +8,8 @@
 //
 // When the output is not a terminal, lines are printed only when something has changed.
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { LocalCluster } from './local-cluster.js';
-import { ClusterProbe, type ClusterStatus } from './status.js';
+import { type ClusterStatus, pollStatus } from './status.js';
 import { changedFacts, exampleLines, facts, statusLines } from './status-text.js';
 
 /** The part of `process.stdout` that the view needs. */
@@ -39,15 +38,10 @@ export async function showCluster(
   hints: readonly string[],
   ended: AbortSignal,
 ): Promise<void> {
-  const probe = new ClusterProbe(cluster);
   const view = screen.isTTY === true ? new Drawing(screen, hints) : new History(screen);
   try {
-    while (!ended.aborted) {
-      view.show(await probe.status());
-      await pause(periodMs, ended);
-    }
+    for await (const status of pollStatus(cluster, periodMs, ended)) view.show(status);
   } finally {
-    probe.close();
     view.end();
   }
 }
@@ -130,12 +124,4 @@ class History {
   }
 
   end(): void {}
-}
-
-async function pause(milliseconds: number, ended: AbortSignal): Promise<void> {
-  try {
-    await sleep(milliseconds, undefined, { signal: ended });
-  } catch (error) {
-    if (!ended.aborted) throw error;
-  }
 }

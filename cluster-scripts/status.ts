@@ -102,7 +102,7 @@ interface Look {
 }
 
 /** Asks for the status repeatedly over the same connections. */
-export class ClusterProbe {
+class ClusterProbe {
   #cluster: LocalCluster;
   /** By client port. */
   readonly #contacts = new Map<number, Contact>();
@@ -192,6 +192,24 @@ export class ClusterProbe {
     const contact = { pid, client, isAuthenticated: false, counted: undefined };
     this.#contacts.set(port, contact);
     return contact;
+  }
+}
+
+/** Asks again after each pause, over the same connections, until `ended` or the loop ends. */
+export async function* pollStatus(
+  cluster: LocalCluster,
+  pauseMs: number,
+  ended?: AbortSignal,
+): AsyncGenerator<ClusterStatus, void, void> {
+  const probe = new ClusterProbe(cluster);
+  try {
+    while (ended?.aborted !== true) {
+      yield await probe.status();
+      // It rejects only when it is aborted.
+      await sleep(pauseMs, undefined, { signal: ended }).catch(() => {});
+    }
+  } finally {
+    probe.close();
   }
 }
 
