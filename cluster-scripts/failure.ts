@@ -3,16 +3,10 @@
 
 /** The command cannot be carried out in the present situation. Exit code 1. */
 export class Failure extends Error {
-  constructor(message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.name = 'Failure';
-  }
+  override name = 'Failure';
 }
 
 /** The command line is wrong. Exit code 2. */
 export class UsageError extends Error {
-  constructor(message: string) {
-    super(message);
-    this.name = 'UsageError';
-  }
+  override name = 'UsageError';
 }

@@ -1,7 +1,4 @@
 /** The fault of a data directory, with advice for the operator. */
 export class DirectoryError extends Error {
-  constructor(message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.name = 'DirectoryError';
-  }
+  override name = 'DirectoryError';
 }
