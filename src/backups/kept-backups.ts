@@ -116,10 +116,10 @@ async function lackingIn(backup: string, files: BackupRecord['files']): Promise<
 
 /** `records` as `listBackups` returns them. */
 export async function newestWhole(
-  directory: string,
   records: readonly BackupRecord[],
+  isWhole: (record: BackupRecord) => Promise<boolean>,
 ): Promise<BackupRecord | undefined> {
-  for (const record of records) if (await isWhole(directory, record)) return record;
+  for (const record of records) if (await isWhole(record)) return record;
   return undefined;
 }
 

@@ -13,6 +13,7 @@ import {
   filesOf,
   isHookOwed,
   isWanted,
+  newestWhole,
   outdated,
   type Report,
   reserveBytes,
@@ -50,7 +51,7 @@ export async function runBackupJob(job: BackupJob, effects: JobEffects): Promise
     const hasLock = await destination.lock();
     // Also without the lock: the other server may only be at its hook.
     const records = await destination.list();
-    let newest = await newestWhole(destination, records);
+    let newest = await newestWhole(records, destination.isWhole.bind(destination));
     const hook = await destination.readHookOutcome();
     report({ kind: 'found', newest, hook });
     if (!hasLock) return report({ kind: 'locked' });
@@ -81,14 +82,6 @@ async function openDestination(job: BackupJob, effects: JobEffects): Promise<Bac
   if (address === undefined) return directoryDestination(job);
   const { BucketDestination } = await import('./backup-bucket.js');
   return new BucketDestination(await effects.openStore(address.bucket), address.prefix, job);
-}
-
-async function newestWhole(
-  destination: BackupDestination,
-  records: readonly BackupRecord[],
-): Promise<BackupRecord | undefined> {
-  for (const record of records) if (await destination.isWhole(record)) return record;
-  return undefined;
 }
 
 async function takeBackup(

@@ -11,6 +11,7 @@ import {
   type BackupLayout,
   type BackupPlace,
   BackupSchedule,
+  isWhole,
   Launcher,
   listBackups,
   newestWhole,
@@ -217,7 +218,9 @@ export class ServerBackups {
     if (looksLikeAddress(backupDir)) return undefined;
     const place = this.#place;
     const reading = Promise.all([
-      listBackups(place).then((records) => newestWhole(place.directory, records)),
+      listBackups(place).then((records) =>
+        newestWhole(records, (each) => isWhole(place.directory, each)),
+      ),
       readHookOutcome(place),
     ]).catch(({ message }: Error) => message);
     const found = await within(nodeTimers, lookMsMax, reading, 'its disk does not answer');
