@@ -39,7 +39,6 @@ const notRun: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'leave-out': 'It needs a command that crashes its replicas',
     'free-slots': 'It needs a coordinator that is lost while it holds locks',
   },
-  'docs/sizing.md': { 'sizing.bench.js': 'It is a measurement of minutes' },
   'docs/testing.md': { beforeAll: 'Jest is not a dependency' },
   'docs/tutorial.md': { 'npm pack': 'It changes the machine. install.test.ts installs a tarball' },
 };
