@@ -1,5 +1,44 @@
--- More queries for a snapshot. docs/snapshots.md describes its tables, most of which are created
--- on first use.
+-- Queries for a snapshot. docs/snapshots.md describes its tables, most of which are created on
+-- first use.
+
+-- Number and size of the keys in each database, by type:
+SELECT coalesce(databases.db, abs(keys.space)) AS db,
+       CASE keys.type % 8
+         WHEN 1 THEN 'string' WHEN 2 THEN 'hash' WHEN 3 THEN 'list' WHEN 4 THEN 'set'
+         WHEN 5 THEN 'zset' WHEN 6 THEN 'stream'
+         ELSE CASE keys.type WHEN 7 THEN 'bloom' WHEN 15 THEN 'json' WHEN 23 THEN 'vectorset'
+                             WHEN 31 THEN 'suggestions' END
+       END AS type,
+       count(*) AS keys,
+       sum(length(keys.name)) AS name_bytes,
+       sum(length(keys.value)) FILTER (WHERE keys.type = 1) AS value_bytes,
+       max(length(keys.value)) FILTER (WHERE keys.type = 1) AS largest
+FROM keys LEFT JOIN databases ON databases.space = keys.space
+WHERE keys.space NOT IN (SELECT space FROM dead_spaces)
+GROUP BY 1, 2
+ORDER BY 1, 2;
+
+-- Keys that expire within an hour of the last entry, soonest first. Keys with an earlier
+-- `expires_ms` have expired, although they may still have a row:
+SELECT CAST(name AS TEXT) AS name,
+       datetime(expires_ms / 1000, 'unixepoch') AS expires,
+       (expires_ms - stamp) / 1000 AS seconds_left
+FROM keys, meta
+WHERE expires_ms > stamp AND expires_ms <= stamp + 3600 * 1000
+  AND space NOT IN (SELECT space FROM dead_spaces)
+ORDER BY expires_ms
+LIMIT 100;
+
+-- The hashes with the most fields:
+SELECT CAST(keys.name AS TEXT) AS name,
+       count(*) AS fields,
+       sum(length(field) + length(hash_fields.value)) AS bytes
+FROM keys JOIN hash_fields ON hash_fields.hash = keys.value
+WHERE keys.type % 8 = 2
+  AND space NOT IN (SELECT space FROM dead_spaces)
+GROUP BY keys.id
+ORDER BY fields DESC
+LIMIT 100;
 
 -- The slots with the most bytes in strings, and the largest string in each:
 SELECT slot,
