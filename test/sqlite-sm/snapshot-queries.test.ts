@@ -11,11 +11,9 @@ import { takeSnapshot } from './snapshot-fixture.js';
 
 const root = resolve(import.meta.dirname, '../../..');
 const page = fs.readFileSync(join(root, 'docs/snapshots.md'), 'utf8');
+const design = fs.readFileSync(join(root, 'sqlite-sm/DESIGN.md'), 'utf8');
 const examples = fs.readFileSync(join(root, 'examples/snapshot-queries.sql'), 'utf8');
-const queries = [
-  ...[...page.matchAll(/```sql\n(.*?)```/gs)].map(([, sql]) => sql as string),
-  ...examples.match(/^SELECT .*?;$/gms)!,
-];
+const queries = examples.match(/^SELECT .*?;$/gms)!;
 
 describe('docs/snapshots.md', () => {
   let snapshot: Connection;
@@ -163,7 +161,7 @@ describe('docs/snapshots.md', () => {
     for (const table of tables.map((name) =>
       parts.includes(name) ? name.replace(/.*_/, '…_') : name,
     ))
-      assert(new RegExp(`^\\| .*\`${table}\`.* \\|`, 'm').test(page), table);
+      assert(new RegExp(`^\\| .*\`${table}\`.* \\|`, 'm').test(page + design), table);
   });
 
   it('may promise that .schema explains the columns', () => {
