@@ -299,7 +299,8 @@ describe('JSON documents', () => {
   });
 
   it('behave as the manual shows, also in a snapshot', async () => {
-    const page = fs.readFileSync(new URL('../../../../docs/json.md', import.meta.url), 'utf8');
+    const readme = new URL('../../../../sqlite-sm/types/README.md', import.meta.url);
+    const page = fs.readFileSync(readme, 'utf8');
     const examples = [...page.matchAll(/^> (.*)\n(.*)/gm)];
     assert(examples.length > 0);
     for (const [, line, reply] of examples) {
