@@ -299,8 +299,9 @@ describe('JSON documents', () => {
   });
 
   it('behave as the manual shows, also in a snapshot', async () => {
-    const readme = new URL('../../../../sqlite-sm/types/README.md', import.meta.url);
-    const page = fs.readFileSync(readme, 'utf8');
+    const page = ['docs/json.md', 'sqlite-sm/types/README.md']
+      .map((path) => fs.readFileSync(new URL(`../../../../${path}`, import.meta.url), 'utf8'))
+      .join('\n');
     const examples = [...page.matchAll(/^> (.*)\n(.*)/gm)];
     assert(examples.length > 0);
     for (const [, line, reply] of examples) {
