@@ -91,6 +91,13 @@ export class Postings {
     return this.#pairs[2 * this.#codes.values[at]!]!;
   }
 
+  /** In occurrences. The loop is short, so the processor overlaps its cache misses. */
+  readFrequencies(positions: Int32Array, count: number, target: Float64Array): void {
+    const [codes, pairs] = [this.#codes.values, this.#pairs];
+    for (let at = 0; at < count; at++)
+      target[at] = pairs[2 * codes[positions[at]!]!]! / frequencyUnit;
+  }
+
   fieldsAt(at: number): number {
     return this.#pairs[2 * this.#codes.values[at]! + 1]!;
   }

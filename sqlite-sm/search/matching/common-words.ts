@@ -8,6 +8,8 @@ export const commonDocumentsMin = 512;
 
 const unions = [0, 1].map(() => new Int32Array(segmentDocumentsMax / 32));
 
+const filledWords = new Int32Array(segmentDocumentsMax / 32);
+
 /** The documents below `end` that have a term of each list. */
 export function withBoth(
   segment: Segment,
@@ -47,8 +49,17 @@ function setBits(list: Uint16Array, start: number, end: number, bits: Int32Array
 }
 
 function collectCommon(one: Int32Array, other: Int32Array, length: number, found: Documents) {
-  let count = 0;
+  // Most words have no common bit, and a branch on that would often be mispredicted.
+  const filled = filledWords;
+  let filledCount = 0;
   for (let at = 0; at < length; at++) {
+    const word = one[at]! & other[at]!;
+    filled[filledCount] = at;
+    filledCount = (filledCount + ((word | (0 - word)) >>> 31)) | 0;
+  }
+  let count = 0;
+  for (let next = 0; next < filledCount; next++) {
+    const at = filled[next]!;
     for (let word = one[at]! & other[at]!; word !== 0; word &= word - 1) {
       found[count++] = 32 * at + 31 - Math.clz32(word & -word);
     }

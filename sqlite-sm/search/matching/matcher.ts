@@ -44,6 +44,7 @@ export interface MatchContext {
 /** The terms of one segment that all patterns of a query may match together. */
 const expansionsMax = 1_000_000;
 const keptExpansionsMax = 4096;
+const keptTermsMax = 64;
 /** Of a phrase, which needs an object for each. */
 const rolesMax = 100_000;
 /** Only so many alternatives are looked at for an estimate. */
@@ -78,6 +79,8 @@ export class Matcher {
   /** It measures each part of a query that is matched. */
   profile: Profile | undefined;
   readonly #context: MatchContext;
+  /** Counting, ordering, matching and scoring all ask for the same terms. */
+  readonly #terms = new Map<Term, number>();
   #expansions: Map<Term, readonly number[]> | undefined;
   #expansionCount = 0;
 
@@ -183,7 +186,11 @@ export class Matcher {
   /** For a word or tag that is no pattern. -1: the segment does not have it. */
   termOf(query: Term): number {
     assert(typeof query.text === 'string', 'A pattern has no single term');
-    return this.segment.dictionary.find(spaceOf(query), query.text);
+    let term = this.#terms.get(query);
+    if (term !== undefined) return term;
+    term = this.segment.dictionary.find(spaceOf(query), query.text);
+    if (this.#terms.size < keptTermsMax) this.#terms.set(query, term);
+    return term;
   }
 
   /** The terms of the segment that a word, tag or pattern stands for. */

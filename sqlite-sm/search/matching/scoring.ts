@@ -106,17 +106,19 @@ export class Scorer {
     const table = matcher.segment.documents;
     const name = this.#formula;
     const divisor = name === 'TFIDF' ? columns.frequencyMax : columns.length;
-    const ownScores = table.column(columns.score);
-    const isDivided = name.startsWith('TFIDF');
+    // Reading the score of a document is a cache miss.
+    const ownScores = scoreField === undefined ? undefined : table.column(columns.score);
+    const [isDivided, hasOwn] = [name.startsWith('TFIDF'), name !== 'DISMAX'];
+    const isBounded = name === 'BM25STD.TANH';
     for (let at = 0; at < scores.length; at++) {
       const document = documents[at]!;
-      const own = name === 'DISMAX' ? 1 : ownScores[document]!;
+      const own = hasOwn ? (ownScores?.[document] ?? usualScore) : 1;
       let score = scores[at]! * own;
       if (isDivided) score *= frequencyUnit / (table.get(document, divisor) || 1);
       if (ofTags !== undefined) score += ofTags[at]! * own;
       // A better document may have arrived since the highest score was found.
       if (highest !== undefined) score = score >= highest ? 1 : score / highest;
-      scores[at] = name === 'BM25STD.TANH' ? Math.tanh(score / tanhFactor) : score;
+      scores[at] = isBounded ? Math.tanh(score / tanhFactor) : score;
     }
     return scores;
   }

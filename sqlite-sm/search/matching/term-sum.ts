@@ -2,7 +2,6 @@
 
 import type { Work } from '../../base/work.js';
 import { columns } from '../contents/document-table.js';
-import { frequencyUnit } from '../contents/postings.js';
 import { type Segment, segmentDocumentsMax } from '../contents/segment.js';
 import type { Query, Term, TextTerm } from '../query/syntax.js';
 import { bm25 } from './bm25.js';
@@ -22,10 +21,15 @@ export interface SumRules {
 
 /** The result of `findFrequencies` for each position in `inList`, until the next yield. */
 const foundFrequencies = new Float64Array(segmentDocumentsMax);
+const inPostings = new Int32Array(segmentDocumentsMax);
+
+const stepsPerTerm = 100;
+const stepsPerPause = 10_000;
 
 export class TermSum {
   readonly #matcher: Matcher;
   readonly #rules: SumRules;
+  #steps = 0;
 
   constructor(matcher: Matcher, rules: SumRules) {
     this.#matcher = matcher;
@@ -101,20 +105,17 @@ export class TermSum {
       const term = matcher.termOf(query);
       if (term < 0) return;
       this.#addFound(query, findFrequencies(segment, term, documents), documents, scores);
-      return yield;
+      if (this.#isPauseDue(documents.length)) yield;
+      return;
     }
     const terms = yield* matcher.termsOf(query);
     if (terms.length === 0) return;
     const frequencies = new Float64Array(documents.length);
-    let steps = 0;
     for (const term of terms) {
       const count = findFrequencies(segment, term, documents);
       for (let next = 0; next < count; next++)
         frequencies[inList[next]!]! += foundFrequencies[next]!;
-      steps += 20 + Math.min(segment.postings.lengths[term] ?? 0, documents.length);
-      if (steps < 20_000) continue;
-      steps = 0;
-      yield;
+      if (this.#isPauseDue(Math.min(segment.postings.lengths[term] ?? 0, documents.length))) yield;
     }
     foundFrequencies.set(frequencies);
     for (let at = 0; at < frequencies.length; at++) inList[at] = at;
@@ -122,13 +123,22 @@ export class TermSum {
     yield;
   }
 
+  /** A pause after each word would take longer than scoring a few hundred matches. */
+  #isPauseDue(documentCount: number): boolean {
+    this.#steps += stepsPerTerm + documentCount;
+    if (this.#steps < stepsPerPause) return false;
+    this.#steps = 0;
+    return true;
+  }
+
   #addFound(query: TextTerm, count: number, documents: Documents, scores: Float64Array): void {
     const { factors, averageLength, onTerm } = this.#rules;
     const factor = factors.get(query)!;
     const lengths = this.#matcher.segment.documents.column(columns.length);
+    const [positions, frequencies] = [inList, foundFrequencies];
     for (let next = 0; next < count; next++) {
-      const at = inList[next]!;
-      const frequency = foundFrequencies[next]!;
+      const at = positions[next]!;
+      const frequency = frequencies[next]!;
       if (frequency === 0) continue;
       const added =
         averageLength === undefined
@@ -147,10 +157,9 @@ function findFrequencies(segment: Segment, term: number, documents: Documents): 
   const bitmap = bitmaps?.of(term, documents.length);
   if (bitmap !== undefined) {
     const count = bitmap.find(documents, inList);
-    for (let next = 0; next < count; next++) {
-      const from = start + bitmap.rankOf(documents[inList[next]!]!);
-      foundFrequencies[next] = postings.frequencyAt(from) / frequencyUnit;
-    }
+    for (let next = 0; next < count; next++)
+      inPostings[next] = start + bitmap.rankOf(documents[inList[next]!]!);
+    postings.readFrequencies(inPostings, count, foundFrequencies);
     return count;
   }
   const end = start + (postings.lengths[term] ?? 0);
@@ -160,7 +169,8 @@ function findFrequencies(segment: Segment, term: number, documents: Documents): 
     const document = postings.documents[from]!;
     if (documents[at] !== document) at = seek(documents, at, documents.length, document);
     inList[next] = at;
-    foundFrequencies[next] = postings.frequencyAt(from) / frequencyUnit;
+    inPostings[next] = from;
   }
+  postings.readFrequencies(inPostings, count, foundFrequencies);
   return count;
 }
