@@ -79,7 +79,7 @@ describe('In database 0 of three groups', function () {
     it(`${name} works while slots move and leaders are killed`, async () => {
       const ports = [1, 2].map((number) => cluster.server(number).basePort);
       const victim = cluster.server(3);
-      const variables = { DATABASE: '0', SLOTS_MOVE: 'yes' };
+      const variables = { DATABASE: '0' };
       const application = new Application(runtime, file, ports, variables);
       await application.progresses(rounds);
       for (let turn = 0; turn < 3; turn += 1) {

@@ -7,7 +7,6 @@ with 0 when each found what it should.
 import os
 import sys
 import threading
-import time
 
 from django.conf import settings
 
@@ -15,7 +14,6 @@ from rounds import another_round
 
 ports = [int(word) for word in sys.argv[2:]]
 database = os.environ.get("DATABASE", "0")
-slots_move = "SLOTS_MOVE" in os.environ
 settings.configure(
     CACHES={
         "default" if at == 0 else f"port-{port}": {
@@ -46,10 +44,6 @@ def work(name, thread):
         assert cache.get_many([*values, f"{key}:c"]) == values
         assert cache.get_or_set(f"{key}:c", lambda: [count]) == [count]
         deleted = cache.delete_pattern(f"{key}:*")
-        # SCAN may miss keys that move to another group meanwhile.
-        deadline = time.monotonic() + 60
-        while slots_move and deleted < 3 and time.monotonic() < deadline:
-            deleted += cache.delete_pattern(f"{key}:*")
         assert deleted == 3, deleted
         assert cache.touch(key, 0.001) and cache.get(f"{key}:a", "gone") == "gone"
         with cache.lock("stock:lock", timeout=20, sleep=0.01):
