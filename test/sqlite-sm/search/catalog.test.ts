@@ -53,6 +53,16 @@ describe('The catalog of indexes', () => {
     assert.equal(harness.run('DBSIZE'), 1);
   });
 
+  it('stores the feature marks of an altered index as those of a created one', () => {
+    const [created, altered] = [open(), open()];
+    const shapes = { hasShapesOrPayloads: true };
+    const marks = { isExtended: true, ...shapes };
+    created.change({ ...creation('index'), ...marks });
+    altered.change({ ...creation('index'), id: 'old', ...shapes });
+    altered.change({ kind: 'alter', id: 'old', newId: 'index', definition, ...marks });
+    assert.equal(String(altered.machine.packIndexes()), String(created.machine.packIndexes()));
+  });
+
   it('adds, moves and removes aliases', () => {
     const harness = open();
     for (const name of ['a', 'b']) harness.create(name, schema);

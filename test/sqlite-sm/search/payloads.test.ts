@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { useEngines } from './requests.js';
+import { errorsOf, serveCalls, turnUntil, useEngines } from './requests.js';
 
 describe('Payloads', () => {
   const open = useEngines();
@@ -17,6 +17,14 @@ describe('Payloads', () => {
   it('are returned by WITHPAYLOADS instead of among the fields', () => {
     const reply = filled().query('FT.SEARCH', 'index', 'one', 'WITHPAYLOADS');
     assert.deepEqual(reply, [2, 'a', 'aaaacccc', ['t', 'one'], 'c', null, ['t', 'one']]);
+  });
+
+  it('are not sent to an older coordinator, which could not unpack them', () => {
+    const harness = filled();
+    const search = ['FT.SEARCH', 'index', 'one'];
+    const served = serveCalls(harness, [[...search, 'WITHPAYLOADS'], search]);
+    turnUntil(harness, () => served.answer !== undefined);
+    assert.deepEqual(errorsOf(served), ['WITHPAYLOADS needs an upgrade of this server', undefined]);
   });
 
   it('are compared bit by bit by HAMMING, if they have the same length', () => {
