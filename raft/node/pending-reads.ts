@@ -40,7 +40,7 @@ export class PendingReads {
     // It must not overtake an earlier read of its pipeline, which would then see newer data.
     const earlier = this.#unconfirmed.at(-1);
     if (earlier !== undefined) {
-      earlier.indexMin = index;
+      earlier.indexMin = Math.max(earlier.indexMin, index);
       earlier.contexts.push(context);
       return;
     }

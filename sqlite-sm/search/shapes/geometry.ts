@@ -47,8 +47,12 @@ export function isPoint([outline]: Shape): boolean {
 }
 
 export function boxOf([outline]: Shape): Box {
-  const [xs, ys] = [outline!.map(({ x }) => x), outline!.map(({ y }) => y)];
-  return [Math.min(...xs), Math.min(...ys), Math.max(...xs), Math.max(...ys)];
+  let [left, bottom, right, top] = [Infinity, Infinity, -Infinity, -Infinity];
+  for (const { x, y } of outline!) {
+    [left, right] = [Math.min(left, x), Math.max(right, x)];
+    [bottom, top] = [Math.min(bottom, y), Math.max(top, y)];
+  }
+  return [left, bottom, right, top];
 }
 
 /** Sorted by their left ends, as `sweep` and `locate` need them. */
