@@ -1,5 +1,4 @@
-// Moving in from Redis and back, for docs/from-redis.md. Needs Linux, `redis-server` and
-// `redis-benchmark`.
+// Moving in from Redis and back. Needs Linux, `redis-server` and `redis-benchmark`.
 //
 //   node dist/bench/moving.bench.js [--only copy|in|out] [--groups 1] [--pairs 5] [--port 21500]
 

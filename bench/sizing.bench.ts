@@ -1,4 +1,4 @@
-// The memory and disk of one server that is loaded by `redis-cli --pipe`, for docs/sizing.md.
+// The memory and disk of one server that is loaded by `redis-cli --pipe`.
 //
 //   node dist/bench/sizing.bench.js [--keys 1000000] [--bytes 64] [--limit MiB]
 //                                   [--remove flush|del|expire|none] [--port 29500]

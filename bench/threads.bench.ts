@@ -1,4 +1,4 @@
-// What further threads gain and cost, for docs/threads.md. Needs Linux and `redis-benchmark`.
+// What further threads gain and cost. Needs Linux and `redis-benchmark`.
 //
 //   node dist/bench/threads.bench.js [--only groups|scripts] [--pairs 5] [--port 21500]
 //
