@@ -144,7 +144,7 @@ function* deleteDocument(
   if (!client.mayUse(call, () => prefixes, true)) return noPermission;
   const mayExist = key.length <= limits.keyBytesMax;
   if (!mayExist || !prefixes.some((prefix) => key.startsWith(prefix))) return 0;
-  const deletion = [Buffer.from('del'), call.args[2]!];
+  const deletion = [Buffer.from('del'), Buffer.from(key, 'latin1')];
   return yield* commitInAll(context, call.db, deletion, featureVersions.search);
 }
 
