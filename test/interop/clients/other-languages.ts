@@ -62,6 +62,10 @@ describe('Clients of other languages', () => {
       password,
     });
   });
+  // A test that failed may have left a server killed, and the next one would kill the majority.
+  beforeEach(async () => {
+    if (cluster.servers.some(({ isRunning }) => !isRunning)) await sharedCluster();
+  });
   after(() => {
     fs.rmSync(buildDirectory, { recursive: true });
     guarded?.dispose();

@@ -101,8 +101,8 @@ def refused
   end
 end
 
-# A front door lets its clients wait for the next leader: no error, and each INCR counts once. The client must
-# wait as well, and not send again what it lost patience with.
+# The proxy lets its clients wait for the next leader: no error, and each INCR counts once. The
+# client must wait as well, and not resend a command after its timeout.
 def survive(leader)
   client = connect(timeout: 20, reconnect_attempts: 0)
   check 'INCR', SURVIVORS.map { |key| client.incr(key) }, SURVIVORS.map { 1 }
@@ -110,7 +110,7 @@ def survive(leader)
   check 'INCR afterwards', SURVIVORS.map { |key| client.incr(key) }, SURVIVORS.map { 2 }
 end
 
-# The cluster client finds the new leader, if it is made anew when it has lost all of its nodes.
+# The cluster client finds the new leader, if the application retries.
 def survive_in_cluster(leader)
   client = connect
   SURVIVORS.each { |key| client.set(key, 1) }
@@ -119,8 +119,9 @@ def survive_in_cluster(leader)
   SURVIVORS.each do |key|
     value = begin
       client.incr(key)
-    # The gem passes on a reset by a server that dies while it connects.
-    rescue Redis::BaseError, Errno::ECONNRESET
+    # The gem passes on a reset by a server that dies while it connects. It raises ReloadNeeded when
+    # MOVED names a follower, as it does during an election (docs/clients.md).
+    rescue Redis::BaseError, Errno::ECONNRESET, Redis::Cluster::Node::ReloadNeeded
       raise if Process.clock_gettime(Process::CLOCK_MONOTONIC) > deadline
 
       sleep 0.1
