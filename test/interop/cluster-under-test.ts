@@ -619,8 +619,10 @@ export function runHolt(
   args: readonly string[],
   environment: NodeJS.ProcessEnv = {},
   program = mainPath,
+  { printsProgress = false } = {},
 ): Promise<ProgramResult> {
   return runProgram(process.execPath, [program, ...args], {
+    printsProgress,
     environment: { ...inherited, ...environment },
     deadlineMs: holtDeadlineMs,
   });

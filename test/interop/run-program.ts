@@ -16,6 +16,8 @@ export interface ProgramOptions {
   readonly cwd?: string;
   /** After this long it is killed. Milliseconds. */
   readonly deadlineMs?: number;
+  /** The deadline counts from its last output, so that it ends only a program that is stuck. */
+  readonly printsProgress?: boolean;
 }
 
 export function runProgram(
@@ -31,6 +33,9 @@ export function runProgram(
     child.stdout.on('data', (chunk: Buffer) => stdout.push(chunk));
     child.stderr.on('data', (chunk: Buffer) => stderr.push(chunk));
     const timer = setTimeout(() => child.kill('SIGKILL'), deadlineMs);
+    if (options.printsProgress) {
+      for (const stream of [child.stdout, child.stderr]) stream.on('data', () => timer.refresh());
+    }
     child.once('error', (error) => {
       clearTimeout(timer);
       reject(error);

@@ -74,7 +74,10 @@ export class ScaledCluster {
 
   /** Runs `holt cluster scale`, and returns all that it prints. */
   async scale(args: string, expectedCode = 0, server = 1): Promise<string> {
-    const { code, stdout, stderr } = await runHolt(this.#words(args, server));
+    // Moves yield to clients, so their duration depends on the machine.
+    const { code, stdout, stderr } = await runHolt(this.#words(args, server), {}, mainPath, {
+      printsProgress: true,
+    });
     assert.equal(code, expectedCode, stdout + stderr);
     return stdout + stderr;
   }
