@@ -51,6 +51,8 @@ const commits = {
   '0.21.1': 'b3ba75114612bf5d62346f456e6b7d5f6f629fa7',
   /** Apply version 21. */
   '0.22.0': 'cf7bffee59d070da862f6b7bd1066b73edd14017',
+  /** Apply version 21. */
+  '0.23.0': 'abb9434da2f1ac80476e7104ca1b983af292ce84',
 };
 
 type Release = keyof typeof commits;
@@ -70,6 +72,7 @@ const bundledWithTypes: readonly Release[] = [
   '0.21.0',
   '0.21.1',
   '0.22.0',
+  '0.23.0',
 ];
 const folders = ['lua', 'resp', 'raft', 'sqlite-sm', 'src', 'scripts'];
 const root = resolve(import.meta.dirname, '../../..');
