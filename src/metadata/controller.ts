@@ -197,7 +197,7 @@ export class MetadataController {
     const { state } = log.standing;
     const { map } = state;
     const observed = this.#observe();
-    const drops = planDrops(state, (replicaId) => this.#isVoter(replicaId));
+    const drops = planDrops(state, (replicaId) => this.#isMember(replicaId));
     const groupSteps = [...planHandovers(state, observed), ...planGroupSteps(state, observed)];
     const isCalm =
       drops.length + groupSteps.length + this.#busyGroups.size === 0 && isSound(state, observed);
@@ -335,7 +335,7 @@ export class MetadataController {
     });
   }
 
-  #isVoter(replicaId: string): boolean {
+  #isMember(replicaId: string): boolean {
     const { voters, learners } = this.#options.log.membership;
     return [...voters, ...learners].some((member) => member.replicaId === replicaId);
   }
@@ -516,8 +516,9 @@ export class MetadataController {
   #status(): Answer {
     const { log, hub } = this.#options;
     const { state, self } = log.standing;
+    const voters = log.membership.voters.map(({ replicaId }) => replicaId);
     const numbers = state.map.servers
-      .filter(({ directoryReplicaId }) => this.#isVoter(directoryReplicaId))
+      .filter(({ directoryReplicaId }) => voters.includes(directoryReplicaId))
       .sort((a, b) => Number(b.directoryReplicaId === self) - Number(a.directoryReplicaId === self))
       .map(({ serverNumber }) => serverNumber);
     const observed = this.#observe();
@@ -531,7 +532,6 @@ export class MetadataController {
       versionOf: (serverNumber) => hub.programVersion(serverNumber),
       leaderIdOf: () => undefined,
     });
-    const voters = log.membership.voters.map(({ replicaId }) => replicaId);
     const redundancy = redundancyOf(state.map, observed, voters);
     return { kind: 'done', value: { ...value, redundancy } };
   }

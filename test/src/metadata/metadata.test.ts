@@ -6,6 +6,7 @@ import type { SlotRange } from '../../../sqlite-sm/index.js';
 import type { PlacedReplica } from '../../../src/cluster/cluster-map.js';
 import type { ClusterProblems } from '../../../src/cluster/health.js';
 import type { Answer, ClusterRequest } from '../../../src/metadata/requests.js';
+import type { ClusterStatus } from '../../../src/metadata/status.js';
 import { defaultUser } from '../../../src/users/index.js';
 import { SimMetadata, serverRecord } from './sim-metadata.js';
 
@@ -81,6 +82,25 @@ function until(directory: SimMetadata, what: string, isSo: () => boolean): void 
 
 describe('A directory', () => {
   const seeds = Array.from({ length: 20 }, (_, at) => at + 1);
+
+  it('does not list a learner of the metadata group among the voters', () => {
+    const directory = new SimMetadata(1, 3);
+    const { index, voters } = directory.membership;
+    directory.membership = { index, voters: voters.slice(0, 2), learners: voters.slice(2) };
+    const listed = () => {
+      let answer: Answer | undefined;
+      const onAnswer = (given: Answer): void => {
+        answer = given;
+      };
+      directory.server(1).controller.ask({ kind: 'status' }, onAnswer, 1);
+      until(directory, 'answered', () => answer !== undefined);
+      assert(answer?.kind === 'done');
+      return (answer.value as ClusterStatus).directory;
+    };
+    assert.deepEqual(listed(), [1, 2]);
+    until(directory, 'promoted', () => directory.membership.learners.length === 0);
+    assert.deepEqual(listed(), [1, 2, 3]);
+  });
 
   it('moves slots, and its map follows what the groups own', () => {
     for (const seed of seeds) {
