@@ -14,6 +14,7 @@ const fail = runner.fail;
 runner.fail = function (test, error, force) {
   if (error instanceof Error) {
     console.error(`Failure in "${test.fullTitle()}": ${error.stack?.slice(0, 2000)}`);
+    if (error.cause) console.error(`Caused by: ${String(error.cause).slice(0, 2000)}`);
     error.stack = `${error.stack}${endsOfLogs()}`;
   }
   fail.call(this, test, error, force);
