@@ -200,7 +200,7 @@ function groupStatus({ group, slots, replicas }: GroupRecord, facts: StatusFacts
       server: replica.serverNumber,
       address: `${replica.host}:${replica.clientPort}`,
       state: stateOf(replica),
-      ...problemOf(replica, report),
+      ...problemOf(replica, report, isLost(replica)),
       ...heldOf(replica, facts),
       ...differenceOf(replica, facts),
     })),
@@ -209,12 +209,20 @@ function groupStatus({ group, slots, replicas }: GroupRecord, facts: StatusFacts
   };
 }
 
+/** A release that is too old exits while it catches up, often before the leader has reported it. */
+const downText =
+  'it went down before its replica could vote: start it, or upgrade it if its log says that it ' +
+  'does not know the apply version';
+
 function problemOf(
-  { replicaId, role }: PlacedReplica,
+  { replicaId, role, isBorn }: PlacedReplica,
   report: GroupReport | undefined,
+  isLost: boolean,
 ): { readonly trouble?: string } {
-  const unfit = report?.unfit?.find((learner) => learner.replicaId === replicaId);
-  return role === 'voter' && unfit !== undefined ? { trouble: unfit.reason } : {};
+  if (role !== 'voter' || report === undefined) return {};
+  const unfit = report.unfit?.find((learner) => learner.replicaId === replicaId);
+  if (unfit !== undefined) return { trouble: unfit.reason };
+  return isBorn && isLost && !report.voters.includes(replicaId) ? { trouble: downText } : {};
 }
 
 function heldOf({ replicaId }: PlacedReplica, { held }: StatusFacts): Pick<ReplicaStatus, 'held'> {

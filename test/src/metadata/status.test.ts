@@ -57,6 +57,45 @@ describe('The status of a cluster', () => {
     );
   });
 
+  it('says that a replica cannot vote if its server went down before its promotion', () => {
+    const replicas = [1, 2, 3, 4].map((server) => replicaOn(server, 'voter'));
+    replicas.push(replicaOn(5, 'learner'));
+    const ids = replicas.map(({ replicaId }) => replicaId);
+    const report = {
+      group: 1,
+      term: 1,
+      leaderId: ids[0]!,
+      membershipIndex: 9,
+      voters: ids.slice(0, 2),
+      learners: ids.slice(2),
+      current: [ids[0]!],
+    };
+    const { groups } = clusterStatus({
+      state: {
+        map: {
+          clusterId: 'c'.repeat(32),
+          revision: 2,
+          servers: [],
+          groups: [{ group: 1, slots: [[0, 16383]], replicas }],
+        },
+        leavingServers: [],
+      },
+      isCurrent: true,
+      directory: [1],
+      reports: new Map([[1, report]]),
+      held: [],
+      isUp: (server) => server === 1 || server === 3,
+      versionOf: () => undefined,
+      leaderIdOf: () => undefined,
+    });
+    const troubled = groups[0]!.replicas.filter(({ trouble }) => trouble !== undefined);
+    assert.deepEqual(
+      troubled.map(({ server }) => server),
+      [4],
+    );
+    assert.match(troubled[0]!.trouble!, /went down before its replica could vote/);
+  });
+
   it('has a leader that is to be removed as leaving: the change is not carried out yet', () => {
     const replicas = [replicaOn(1, 'leaving'), replicaOn(2, 'voter')];
     const { groups } = clusterStatus({
