@@ -53,6 +53,8 @@ const commits = {
   '0.22.0': 'cf7bffee59d070da862f6b7bd1066b73edd14017',
   /** Apply version 21. */
   '0.23.0': 'abb9434da2f1ac80476e7104ca1b983af292ce84',
+  /** Apply version 21. */
+  '0.23.1': '8da3ee6cef4625d146e0cd23e0b5c4988a0be039',
 };
 
 type Release = keyof typeof commits;
@@ -73,6 +75,7 @@ const bundledWithTypes: readonly Release[] = [
   '0.21.1',
   '0.22.0',
   '0.23.0',
+  '0.23.1',
 ];
 const folders = ['lua', 'resp', 'raft', 'sqlite-sm', 'src', 'scripts'];
 const root = resolve(import.meta.dirname, '../../..');
