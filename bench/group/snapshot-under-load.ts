@@ -15,12 +15,19 @@ import type { RunningGroup } from './running-group.js';
 
 const settleMs = 2000;
 const warmUpSeconds = 2;
+/**
+ * Of the size that the other rows have. With all of it, write-backs fall minutes behind wherever
+ * live.db leaves the page cache, and the three logs grow by over 70 GB during a round.
+ */
+const databaseShare = 1 / 4;
 
 export const snapshotUnderLoad: GroupRow = {
   kind: 'group',
   name: 'snapshot',
   options: onlyAskedSnapshots,
-  async run(group, { databaseBytes, rounds, seconds }) {
+  async run(group, settings) {
+    const { rounds, seconds } = settings;
+    const databaseBytes = databaseShare * settings.databaseBytes;
     const keys = keysOf(databaseBytes);
     await fill(group, keys);
     const without: LoadResult[] = [];
