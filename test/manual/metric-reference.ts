@@ -76,12 +76,12 @@ function sectionText({ name: section, isExtra, metrics }: Section): string {
   const zeros = metrics.find(({ name }) => name === '<others>');
   const entries = metrics
     .filter((metric) => metric !== zeros && !metric.name.endsWith('_human'))
-    .map(({ name, kind, unit, meaning }): Entry => {
+    .map(({ name, isCounter, unit, meaning }): Entry => {
       const names = [name, `${name}_human`].filter((each) => metrics.some((m) => m.name === each));
       const exported = families.filter(({ field }) => field === name);
       const notes: string[] = [];
       if (unit && !unitsInNames[unit]?.test(name)) notes.push(unit);
-      if (kind === 'counter' && !exported.some(isTotal)) notes.push(kind);
+      if (isCounter && !exported.some(isTotal)) notes.push('counter');
       const title = [...names.map(code), ...exported.map(familyText)].join(', ');
       return { name, title, meaning, notes };
     });

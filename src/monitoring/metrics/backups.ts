@@ -16,21 +16,18 @@ function statusOf(problem: string | undefined): string {
 export const backupMetrics: readonly Metric[] = [
   {
     name: 'backup_every_seconds',
-    kind: 'gauge',
     unit: 's',
     meaning: 'The option `backup-every`; 0: no scheduled backups',
     read: ofBackups((facts) => facts?.everySeconds ?? 0),
   },
   {
     name: 'backup_last_success_time',
-    kind: 'gauge',
     unit: 's',
     meaning: 'Unix time at which the last successful backup began, or 0',
     read: ofBackups((facts) => Math.floor((facts?.last?.begunMs ?? 0) / 1000)),
   },
   {
     name: 'backup_age_seconds',
-    kind: 'gauge',
     unit: 's',
     meaning:
       'Time since the last successful backup, or else since startup. Omitted without a ' +
@@ -39,39 +36,34 @@ export const backupMetrics: readonly Metric[] = [
   },
   {
     name: 'backup_last_status',
-    kind: 'text',
     meaning: '`err` if the last attempt at a backup failed, else `ok`. The log has the reason',
     read: ofBackups((facts) => statusOf(facts?.problem)),
   },
   {
     name: 'backup_in_progress',
-    kind: 'gauge',
     meaning: '1 while this server copies or verifies a backup',
     read: ofBackups((facts) => (facts?.isInProgress === true ? 1 : 0)),
   },
   {
     name: 'backup_last_bytes',
-    kind: 'gauge',
     unit: 'bytes',
     meaning: 'Size of the last successful backup, or 0',
     read: ofBackups((facts) => facts?.last?.bytes ?? 0),
   },
   {
     name: 'backup_last_duration_seconds',
-    kind: 'gauge',
     unit: 's',
     meaning: 'Time to copy and verify the last successful backup, or 0',
     read: ofBackups((facts) => (facts?.last?.durationMs ?? 0) / 1000),
   },
   {
     name: 'backup_failures',
-    kind: 'counter',
+    isCounter: true,
     meaning: 'Failed backups, excluding failed hooks',
     read: ofBackups((facts) => facts?.failures ?? 0),
   },
   {
     name: 'backup_hook_last_status',
-    kind: 'text',
     meaning: '`err` if the last run of `backup-hook` failed or took too long, else `ok`',
     read: ofBackups((facts) => statusOf(facts?.hookProblem)),
   },

@@ -13,52 +13,44 @@ export const clientsSection: MetricSection = {
   metrics: [
     {
       name: 'connected_clients',
-      kind: 'gauge',
       meaning: 'Client connections',
       read: ({ clients }) => clients().length,
     },
     {
       name: 'maxclients',
-      kind: 'gauge',
       meaning: 'The option of that name',
       read: ({ settings }) => settings.values.maxclients,
     },
     {
       name: 'client_recent_max_input_buffer',
-      kind: 'gauge',
       unit: 'bytes',
       meaning: 'The largest current input buffer of a client',
       read: ({ clients }) => highest(clients().map(({ inputBytes }) => inputBytes)),
     },
     {
       name: 'client_recent_max_output_buffer',
-      kind: 'gauge',
       unit: 'bytes',
       meaning: 'The largest current output buffer of a client',
       read: ({ clients }) => highest(clients().map(({ outputBytes }) => outputBytes)),
     },
     {
       name: 'blocked_clients',
-      kind: 'gauge',
       meaning: 'Clients in a blocking command, such as WAIT, or held by CLIENT PAUSE',
       read: ({ blocked, pause }) => blocked.count + pause.waitingCount,
     },
     {
       name: 'tracking_clients',
-      kind: 'gauge',
       meaning: 'Clients with CLIENT TRACKING',
       read: ({ tracking }) => tracking.counts.clients,
     },
     idleMetrics('clients'),
     {
       name: 'total_blocking_keys',
-      kind: 'gauge',
       meaning: 'Keys on which clients are blocked',
       read: ({ blocked }) => blocked.countKeys(false),
     },
     {
       name: 'total_blocking_keys_on_nokey',
-      kind: 'gauge',
       meaning: 'Keys whose deletion unblocks a client, as for XREADGROUP',
       read: ({ blocked }) => blocked.countKeys(true),
     },

@@ -9,49 +9,41 @@ export const clusterSection: MetricSection = {
   metrics: [
     {
       name: 'cluster_enabled',
-      kind: 'gauge',
       meaning: '1; at a proxy 0',
       read: ({ replica }) => (replica === undefined ? 0 : 1),
     },
     {
       name: 'cluster_silent_groups',
-      kind: 'gauge',
       meaning: 'At a proxy: groups that do not answer. Their last reported key counts are used',
       read: ({ keyspaces }) => keyspaces?.silentCount ?? 0,
     },
     {
       name: 'cluster_servers',
-      kind: 'gauge',
       meaning: 'At a proxy: servers of the cluster',
       read: ({ clusterCounts }) => clusterCounts?.().servers,
     },
     {
       name: 'cluster_groups',
-      kind: 'gauge',
       meaning: 'At a proxy: groups of the cluster',
       read: ({ clusterCounts }) => clusterCounts?.().groups,
     },
     {
       name: 'cluster_leaderless_groups',
-      kind: 'gauge',
       meaning: 'At a proxy: groups without a leader, according to the metadata group',
       read: ({ clusterCounts }) => clusterCounts?.().leaderless,
     },
     {
       name: 'cluster_failed_replicas',
-      kind: 'gauge',
       meaning: 'At a proxy: replicas on unreachable servers',
       read: ({ clusterCounts }) => clusterCounts?.().failedReplicas,
     },
     {
       name: 'cluster_behind_replicas',
-      kind: 'gauge',
       meaning: 'At a proxy: replicas that lag far behind or have not started',
       read: ({ clusterCounts }) => clusterCounts?.().behindReplicas,
     },
     {
       name: 'cluster_failures_tolerated',
-      kind: 'gauge',
       meaning:
         'At a proxy: how many more servers may fail without a group losing its majority. 0 while ' +
         'that is unknown',
@@ -59,13 +51,11 @@ export const clusterSection: MetricSection = {
     },
     {
       name: 'cluster_degraded_groups',
-      kind: 'gauge',
       meaning: 'At a proxy: groups with fewer healthy voters than they should have',
       read: ({ redundancy }) => redundancy && (redundancy()?.degradedGroups.length ?? 0),
     },
     {
       name: 'cluster_differing_groups',
-      kind: 'gauge',
       meaning: 'Groups whose replicas have diverged; see docs/operations.md',
       read: ({ problems }) => problems().differing?.length ?? 0,
     },
@@ -78,7 +68,6 @@ export const keyspaceSection: MetricSection = {
   metrics: [
     {
       name: 'dbN',
-      kind: 'gauge',
       meaning: 'Keys, expiring keys, and hashes with expiring fields of each non-empty database',
       lines: ({ keyspace }) =>
         Array.from({ length: databaseCount }, (_, database) => ({

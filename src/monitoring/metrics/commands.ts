@@ -9,7 +9,7 @@ export const commandstatsSection: MetricSection = {
   metrics: [
     {
       name: 'cmdstat_<command>',
-      kind: 'counter',
+      isCounter: true,
       meaning:
         'Calls, execution time without waits, rejected or redirected calls, and failed ' +
         'calls. The time of a transaction counts for EXEC',
@@ -34,7 +34,6 @@ export const latencystatsSection: MetricSection = {
   metrics: [
     {
       name: 'latency_percentiles_usec_<command>',
-      kind: 'gauge',
       unit: 'µs',
       meaning:
         'p50, p99 and p99.9 of the execution time, rounded up to a bucket of LATENCY ' +
@@ -59,7 +58,7 @@ export const errorstatsSection: MetricSection = {
   metrics: [
     {
       name: 'errorstat_<code>',
-      kind: 'counter',
+      isCounter: true,
       meaning: 'Error replies by their first word, for the first 128 words of up to 64 letters',
       lines: ({ statistics }) =>
         [...statistics.errors].map(([code, count]) => [`errorstat_${code}`, `count=${count}`]),

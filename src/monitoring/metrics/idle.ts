@@ -68,7 +68,6 @@ export function idleMetrics(section: keyof typeof zeros) {
   const names = zeros[section];
   return {
     name: '<others>',
-    kind: 'gauge' as const,
     meaning: `Always 0: ${names.map((name) => `\`${name}\``).join(', ')}`,
     lines: () => names.map((name) => [name, 0] as const),
   };

@@ -16,7 +16,7 @@ const sizeLetters = 'BKMGTP';
 /** A size in bytes, followed by its field `…_human`. */
 function withShortForm(size: MetricColumns & { read(context: ServerContext): number }): Metric[] {
   const read = (context: ServerContext): string => shortSize(size.read(context));
-  return [size, { name: `${size.name}_human`, kind: 'text', meaning: 'The same, shortened', read }];
+  return [size, { name: `${size.name}_human`, meaning: 'The same, shortened', read }];
 }
 
 export const memorySection: MetricSection = {
@@ -25,28 +25,24 @@ export const memorySection: MetricSection = {
   metrics: [
     ...withShortForm({
       name: 'used_memory',
-      kind: 'gauge',
       unit: 'bytes',
       meaning: 'Memory of the process, without mapped files',
       read: ({ process }) => process.memoryBytes(),
     }),
     ...withShortForm({
       name: 'used_memory_rss',
-      kind: 'gauge',
       unit: 'bytes',
       meaning: 'Resident memory, including reclaimable mapped files',
       read: ({ process }) => process.residentBytes(),
     }),
     ...withShortForm({
       name: 'used_memory_peak',
-      kind: 'gauge',
       unit: 'bytes',
       meaning: 'The highest resident memory so far, with mapped files',
       read: ({ process }) => process.usage().memoryPeakBytes,
     }),
     {
       name: 'used_memory_peak_perc',
-      kind: 'text',
       meaning: '`used_memory` as a share of the peak',
       read: ({ process }) => {
         const { memoryPeakBytes } = process.usage();
@@ -55,28 +51,24 @@ export const memorySection: MetricSection = {
     },
     ...withShortForm({
       name: 'total_system_memory',
-      kind: 'gauge',
       unit: 'bytes',
       meaning: 'Memory of the machine',
       read: ({ process }) => process.systemMemoryBytes,
     }),
     {
       name: 'used_memory_startup',
-      kind: 'gauge',
       unit: 'bytes',
       meaning: '`used_memory` before any data was loaded',
       read: ({ process }) => process.startupMemoryBytes,
     },
     {
       name: 'used_memory_overhead',
-      kind: 'gauge',
       unit: 'bytes',
       meaning: '`used_memory` minus `used_memory_dataset`; 0 if that is larger',
       read: overheadBytes,
     },
     {
       name: 'used_memory_dataset',
-      kind: 'gauge',
       unit: 'bytes',
       meaning:
         'Size of all keys and values on the server, including those only on disk. ' +
@@ -85,34 +77,29 @@ export const memorySection: MetricSection = {
     },
     {
       name: 'used_memory_dataset_perc',
-      kind: 'text',
       meaning: 'The same as a share of `used_memory`',
       read: ({ process }) =>
         `${((process.data().bytes / process.memoryBytes()) * 100).toFixed(2)}%`,
     },
     ...withShortForm({
       name: 'maxmemory',
-      kind: 'gauge',
       unit: 'bytes',
       meaning: 'The option of that name; 0: no limit',
       read: ({ settings }) => settings.values.maxmemory,
     }),
     {
       name: 'maxmemory_policy',
-      kind: 'text',
       meaning: 'The option `maxmemory-policy`',
       read: ({ settings }) => settings.values.maxmemoryPolicy,
     },
     {
       name: 'value_memory_needed',
-      kind: 'gauge',
       unit: 'bytes',
       meaning: 'Memory for keys and values that cannot be paged out',
       read: ({ process }) => process.valueMemory?.().neededBytes,
     },
     {
       name: 'value_memory_limit',
-      kind: 'gauge',
       unit: 'bytes',
       meaning: 'The effective `value-memory`. Writes are refused when needed memory exceeds it',
       read: ({ process }) => process.valueMemory?.().limitBytes,
@@ -120,59 +107,50 @@ export const memorySection: MetricSection = {
     ...coldDataMetrics,
     {
       name: 'mem_fragmentation_ratio',
-      kind: 'gauge',
       meaning: '`used_memory_rss` divided by `used_memory`. The difference is mapped files',
       read: ({ process }) => (process.residentBytes() / process.memoryBytes()).toFixed(2),
     },
     {
       name: 'mem_fragmentation_bytes',
-      kind: 'gauge',
       unit: 'bytes',
       meaning: '`used_memory_rss` minus `used_memory`',
       read: ({ process }) => process.residentBytes() - process.memoryBytes(),
     },
     {
       name: 'mem_clients_normal',
-      kind: 'gauge',
       unit: 'bytes',
       meaning: 'Client input and output buffers',
       read: clientBytes,
     },
     {
       name: 'number_of_cached_scripts',
-      kind: 'gauge',
       meaning: 'Scripts that EVALSHA can run',
       read: ({ scripts }) => scripts().count,
     },
     ...withShortForm({
       name: 'used_memory_scripts',
-      kind: 'gauge',
       unit: 'bytes',
       meaning: 'Source of scripts and libraries. Calls keep no other memory',
       read: ({ scripts }) => scripts().bytes + scripts().libraryBytes,
     }),
     {
       name: 'used_memory_scripts_eval',
-      kind: 'gauge',
       unit: 'bytes',
       meaning: 'Texts of scripts',
       read: ({ scripts }) => scripts().bytes,
     },
     {
       name: 'number_of_functions',
-      kind: 'gauge',
       meaning: 'Functions that FCALL can call',
       read: ({ scripts }) => scripts().functionCount,
     },
     {
       name: 'number_of_libraries',
-      kind: 'gauge',
       meaning: 'Function libraries',
       read: ({ scripts }) => scripts().libraryCount,
     },
     {
       name: 'used_memory_functions',
-      kind: 'gauge',
       unit: 'bytes',
       meaning: 'Texts of libraries',
       read: ({ scripts }) => scripts().libraryBytes,

@@ -6,8 +6,8 @@ export type Value = string | number;
 
 export interface MetricColumns {
   readonly name: string;
-  /** A counter only rises, until a restart or CONFIG RESETSTAT. A gauge may rise and fall. */
-  readonly kind: 'counter' | 'gauge' | 'text';
+  /** It only rises, until a restart or CONFIG RESETSTAT. Other fields are gauges for Prometheus. */
+  readonly isCounter?: true;
   readonly unit?: 'bytes' | 's' | 'µs' | 'ms' | '1/s';
   /** One sentence, without a full stop. */
   readonly meaning: string;
@@ -39,7 +39,6 @@ export function constant(name: string, value: Value, reason?: string): Metric {
   const isText = typeof value === 'string';
   return {
     name,
-    kind: isText ? 'text' : 'gauge',
     meaning: `Always ${isText ? `\`${value}\`` : value}${reason ? `: ${reason}` : ''}`,
     read: () => value,
   };

@@ -19,7 +19,6 @@ export const persistenceSection: MetricSection = {
     constant('async_loading', 0),
     {
       name: 'rdb_changes_since_last_save',
-      kind: 'gauge',
       meaning:
         'Key changes since the last snapshot or startup; all are durable. A proxy sums over ' +
         'all groups',
@@ -28,14 +27,12 @@ export const persistenceSection: MetricSection = {
     },
     {
       name: 'rdb_bgsave_in_progress',
-      kind: 'gauge',
       meaning: '1 while a snapshot is being taken',
       read: ({ replica, groupSnapshots }) =>
         (replica?.snapshots.status() ?? groupSnapshots)?.isTaking ? 1 : 0,
     },
     {
       name: 'rdb_last_save_time',
-      kind: 'gauge',
       unit: 's',
       meaning:
         'Unix time of the last snapshot, or else of startup. A proxy reports the oldest ' +
@@ -44,20 +41,17 @@ export const persistenceSection: MetricSection = {
     },
     {
       name: 'rdb_last_bgsave_status',
-      kind: 'text',
       meaning: '`err` if the last snapshot failed, else `ok`',
       read: ({ replica }) => (replica?.snapshots.status().lastError === undefined ? 'ok' : 'err'),
     },
     {
       name: 'rdb_last_bgsave_time_sec',
-      kind: 'gauge',
       unit: 's',
       meaning: 'Duration of the last snapshot; -1 if there was none since startup',
       read: ({ replica }) => wholeSeconds(replica?.snapshots.status().lastMs),
     },
     {
       name: 'rdb_current_bgsave_time_sec',
-      kind: 'gauge',
       unit: 's',
       meaning: 'Duration of the running snapshot, or -1',
       read: ({ replica }) => wholeSeconds(replica?.snapshots.status().takingMs),
@@ -73,7 +67,6 @@ export const persistenceSection: MetricSection = {
     constant('aof_last_write_status', 'ok', 'the server exits if a write fails'),
     {
       name: 'aof_current_size',
-      kind: 'gauge',
       unit: 'bytes',
       meaning: 'Size of the Raft log',
       read: ({ replica }) => replica?.raft().logBytes ?? 0,
@@ -82,34 +75,29 @@ export const persistenceSection: MetricSection = {
     idleMetrics('persistence'),
     {
       name: 'disk_free_bytes',
-      kind: 'gauge',
       unit: 'bytes',
       meaning: 'Free space on the disk of this replica, read once a second',
       read: ({ replica }) => replica?.disk.freeBytes ?? 0,
     },
     {
       name: 'disk_total_bytes',
-      kind: 'gauge',
       unit: 'bytes',
       meaning: 'Size of that disk',
       read: ({ replica }) => replica?.disk.totalBytes,
     },
     {
       name: 'disk_min_free_bytes',
-      kind: 'gauge',
       unit: 'bytes',
       meaning: 'The option `min-free-disk`',
       read: ({ settings }) => settings.values.minFreeDisk,
     },
     {
       name: 'disk_low',
-      kind: 'gauge',
       meaning: '1 while writes that need space are refused because of `min-free-disk`',
       read: ({ replica }) => (replica?.disk.isLow ? 1 : 0),
     },
     {
       name: 'history_seconds',
-      kind: 'gauge',
       unit: 's',
       meaning: 'How far back the history reaches. A proxy reports what all leaders have',
       read: ({ replica, groupSnapshots, nowMs }) => {

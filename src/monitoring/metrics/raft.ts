@@ -42,25 +42,21 @@ export const raftSection: MetricSection = {
   metrics: [
     {
       name: 'raft_group',
-      kind: 'text',
       meaning: 'The group of this replica',
       read: ({ topology }) => topology.group,
     },
     {
       name: 'raft_replica_id',
-      kind: 'text',
       meaning: 'The id of this replica',
       read: ({ topology }) => topology.self.replicaId,
     },
     {
       name: 'raft_role',
-      kind: 'text',
       meaning: 'The role of this replica in Raft',
       read: ({ replica }) => replica?.raft().role,
     },
     {
       name: 'raft_membership',
-      kind: 'text',
       meaning:
         '`voter`, `learner`, or `none` ' +
         'if the replica waits to be added or was removed, as far as it knows',
@@ -68,93 +64,79 @@ export const raftSection: MetricSection = {
     },
     {
       name: 'raft_voters',
-      kind: 'gauge',
       meaning: 'Members that vote, as far as this replica knows',
       read: ({ topology }) => topology.voters.length,
     },
     {
       name: 'raft_learners',
-      kind: 'gauge',
       meaning: 'Members that receive the log and do not vote',
       read: ({ topology }) => topology.learners.length,
     },
     {
       name: 'raft_serving',
-      kind: 'gauge',
       meaning: '1 at a leader that accepts commands: it has applied an entry of its own term',
       read: ({ replica }) => (replica?.raft().isServing ? 1 : 0),
     },
     {
       name: 'raft_term',
-      kind: 'gauge',
       meaning: 'The current term',
       read: ({ replica }) => replica?.raft().term,
     },
     {
       name: 'raft_elections',
-      kind: 'counter',
+      isCounter: true,
       meaning: 'Leader changes seen since startup',
       read: ({ replica }) => replica?.progress.statistics.elections,
     },
     {
       name: 'raft_leader_id',
-      kind: 'text',
       meaning: 'The leader, as far as this replica knows',
       read: ({ replica }) => replica?.raft().leaderId ?? '',
     },
     {
       name: 'raft_leader_address',
-      kind: 'text',
       meaning: 'The address of the leader for clients',
       read: ({ topology: { leader } }) =>
         leader === undefined ? '' : `${leader.host}:${leader.clientPort}`,
     },
     {
       name: 'raft_last_index',
-      kind: 'gauge',
       meaning: 'Index of the last entry in the log',
       read: ({ replica }) => replica?.raft().lastIndex,
     },
     {
       name: 'raft_commit_index',
-      kind: 'gauge',
       meaning: 'Index of the last committed entry',
       read: ({ replica }) => replica?.raft().commitIndex,
     },
     {
       name: 'raft_applied_index',
-      kind: 'gauge',
       meaning: 'Index of the last applied entry',
       read: ({ replica }) => replica?.raft().appliedIndex,
     },
     {
       name: 'raft_lag_entries',
-      kind: 'gauge',
       meaning: 'Known committed entries that are not yet applied',
       read: ({ replica }) => replica?.progress.lagEntries(),
     },
     {
       name: 'raft_log_bytes',
-      kind: 'gauge',
       unit: 'bytes',
       meaning: 'Size of the log on disk',
       read: ({ replica }) => replica?.raft().logBytes,
     },
     {
       name: 'raft_base_index',
-      kind: 'gauge',
       meaning: 'Index of the last entry truncated from the log',
       read: ({ replica }) => replica?.raft().baseIndex,
     },
     {
       name: 'raft_snapshot_index',
-      kind: 'gauge',
       meaning: 'Index of the last entry in the newest snapshot; 0 without one',
       read: ({ replica }) => replica?.snapshots.status().newest?.manifest.index ?? 0,
     },
     {
       name: 'raft_snapshot_bytes',
-      kind: 'gauge',
       unit: 'bytes',
       meaning: 'Size of the newest snapshot',
       read: ({ replica }) => {
@@ -164,33 +146,30 @@ export const raftSection: MetricSection = {
     },
     {
       name: 'raft_history_bytes',
-      kind: 'gauge',
       unit: 'bytes',
       meaning: 'Size of the snapshots and log that are kept only as history',
       read: ({ replica }) => replica?.history?.byteLength ?? 0,
     },
     {
       name: 'raft_snapshot_log_bytes',
-      kind: 'gauge',
       unit: 'bytes',
       meaning: 'Log written since the newest snapshot',
       read: ({ replica }) => replica?.snapshots.status().logBytes,
     },
     {
       name: 'raft_snapshots_taken',
-      kind: 'counter',
+      isCounter: true,
       meaning: 'Snapshots taken since startup',
       read: ({ replica }) => replica?.progress.statistics.snapshotsTaken,
     },
     {
       name: 'raft_snapshots_failed',
-      kind: 'counter',
+      isCounter: true,
       meaning: 'Failed snapshots since startup',
       read: ({ replica }) => replica?.progress.statistics.snapshotsFailed,
     },
     {
       name: 'raft_peerN',
-      kind: 'text',
       meaning: 'Connection state, replication progress and role of another member',
       lines: (context) =>
         context.replica
@@ -204,19 +183,16 @@ export const raftSection: MetricSection = {
     },
     {
       name: 'raft_installing',
-      kind: 'gauge',
       meaning: '1 while the state is replaced by a snapshot: this replica answers no reads',
       read: ({ replica }) => (replica?.raft().isInstalling ? 1 : 0),
     },
     {
       name: 'raft_held_index',
-      kind: 'gauge',
       meaning: 'The entry at which this replica has paused after repeated crashes, or 0',
       read: ({ replica }) => replica?.raft().heldIndex ?? 0,
     },
     {
       name: 'raft_snapshot_transferN',
-      kind: 'text',
       meaning: 'Peer and progress of a snapshot transfer',
       lines: ({ replica }) =>
         replica
@@ -236,7 +212,6 @@ export const sqliteSection: MetricSection = {
   metrics: [
     {
       name: 'sqlite_committed_index',
-      kind: 'gauge',
       meaning: 'Index of the last entry whose effects SQLite has committed',
       read: ({ replica }) => replica?.savedIndex(),
     },

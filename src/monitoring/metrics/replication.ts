@@ -63,7 +63,6 @@ export const replicationSection: MetricSection = {
   metrics: [
     {
       name: 'role',
-      kind: 'text',
       meaning:
         '`master` at the leader, `slave` elsewhere, ' +
         '`none` if this replica is not a member of its group',
@@ -71,32 +70,27 @@ export const replicationSection: MetricSection = {
     },
     {
       name: 'master_host',
-      kind: 'text',
       meaning: "The leader's host, at a follower",
       read: ofSlave((_context, master) => master.host),
     },
     {
       name: 'master_port',
-      kind: 'text',
       meaning: "The leader's client port, at a follower",
       read: ofSlave((_context, master) => master.clientPort),
     },
     {
       name: 'master_link_status',
-      kind: 'text',
       meaning: '`up` while a leader is known, at a follower',
       read: ofSlave(({ topology }) => (topology.leader === undefined ? 'down' : 'up')),
     },
     {
       name: 'master_last_io_seconds_ago',
-      kind: 'gauge',
       unit: 's',
       meaning: '0 while a leader is known, else -1, at a follower',
       read: ofSlave(({ topology }) => (topology.leader === undefined ? -1 : 0)),
     },
     {
       name: 'master_sync_in_progress',
-      kind: 'gauge',
       meaning: '1 while a snapshot of the leader is received or read, at a follower',
       read: ofSlave((_context, _master, replica) => {
         const { isInstalling, snapshotTransfers } = replica.raft();
@@ -106,62 +100,52 @@ export const replicationSection: MetricSection = {
     },
     {
       name: 'slave_repl_offset',
-      kind: 'gauge',
       meaning: 'Index of the last entry applied, at a follower',
       read: ofSlave((_context, _master, replica) => replica.raft().appliedIndex),
     },
     {
       name: 'slave_read_repl_offset',
-      kind: 'gauge',
       meaning: 'The same, at a follower',
       read: ofSlave((_context, _master, replica) => replica.raft().appliedIndex),
     },
     {
       name: 'slave_priority',
-      kind: 'gauge',
       meaning: 'Always 100, at a follower: Raft elects the leader',
       read: ofSlave(() => 100),
     },
     {
       name: 'slave_read_only',
-      kind: 'gauge',
       meaning: 'Always 1, at a follower',
       read: ofSlave(() => 1),
     },
     {
       name: 'replica_announced',
-      kind: 'gauge',
       meaning: 'Always 1, at a follower',
       read: ofSlave(() => 1),
     },
     {
       name: 'connected_slaves',
-      kind: 'gauge',
       meaning: 'Followers that are connected to the leader',
       read: (context) => linkedSlaves(context).length,
     },
     {
       name: 'slaveN',
-      kind: 'text',
       meaning: 'A connected follower; `offset` is the index up to which its log is durable',
       lines: linkedSlaves,
     },
     constant('master_failover_state', 'no-failover'),
     {
       name: 'master_replid',
-      kind: 'text',
       meaning: 'The same at all replicas of a group; it never changes',
       read: ({ clusterId, topology }) => shardId(clusterId, topology.group),
     },
     {
       name: 'master_replid2',
-      kind: 'text',
       meaning: 'Always zeros',
       read: () => '0'.repeat(40),
     },
     {
       name: 'master_repl_offset',
-      kind: 'gauge',
       meaning: 'Index of the last entry committed; at a follower, applied',
       read: (context) => {
         if (context.replica === undefined) return 0;
@@ -172,7 +156,6 @@ export const replicationSection: MetricSection = {
     constant('second_repl_offset', -1),
     {
       name: 'holt_followerN',
-      kind: 'text',
       meaning:
         'A Redis or Valkey that follows this base port. `state=diverged`: it could not execute ' +
         'a command, which `reason` names',
@@ -180,13 +163,11 @@ export const replicationSection: MetricSection = {
     },
     {
       name: 'holt_dropped_followerN',
-      kind: 'text',
       meaning: 'One that was dropped or refused in the last minute, with the `reason`',
       lines: droppedLines,
     },
     {
       name: 'holt_import',
-      kind: 'text',
       meaning:
         '`none`, `running`, `stalled` if the importer has been silent for 15 s, or `failback` if ' +
         '`holt failback` has closed the cluster for writes',

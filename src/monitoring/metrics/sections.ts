@@ -1,4 +1,4 @@
-// Everything that INFO shows, in its order: name, section, kind, unit, meaning, and how to read it.
+// Everything that INFO shows, in its order: name, section, unit, meaning, and how to read it.
 //
 // INFO and `docs/metrics.md` are made from these tables. A name with `N`, `*` or `<…>` in it stands
 // for several lines; `lines` then also provides their names.

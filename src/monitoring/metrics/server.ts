@@ -19,108 +19,91 @@ export const serverSection: MetricSection = {
   metrics: [
     {
       name: 'redis_version',
-      kind: 'text',
       meaning: 'The Redis version that Holt is compatible with',
       read: ({ process }) => redisVersionAt(process.applyVersion()),
     },
     {
       name: 'redis_git_sha1',
-      kind: 'text',
       meaning: 'Always 00000000, as in a release of Redis',
       read: () => '00000000',
     },
     {
       name: 'redis_git_dirty',
-      kind: 'text',
       meaning: 'Always 0',
       read: () => 0,
     },
     {
       name: 'redis_mode',
-      kind: 'text',
       meaning: '`cluster`; at a proxy `standalone`',
       read: ({ replica }) => (replica === undefined ? 'standalone' : 'cluster'),
     },
     {
       name: 'holt_version',
-      kind: 'text',
       meaning: 'Version of Holt',
       read: ({ process }) => process.version,
     },
     {
       name: 'os',
-      kind: 'text',
       meaning: 'Operating system and processor',
       read: ({ process }) => process.system,
     },
-    { name: 'arch_bits', kind: 'text', meaning: 'Always 64', read: () => 64 },
+    { name: 'arch_bits', meaning: 'Always 64', read: () => 64 },
     {
       name: 'process_id',
-      kind: 'text',
       meaning: 'The process id',
       read: ({ process }) => process.pid,
     },
     {
       name: 'run_id',
-      kind: 'text',
       meaning: 'Random, new with each start',
       read: ({ process }) => process.runId,
     },
     {
       name: 'tcp_port',
-      kind: 'text',
       meaning: 'Client port of this replica',
       read: ({ clientPort }) => clientPort,
     },
     {
       name: 'http_port',
-      kind: 'text',
       meaning: 'The option `http-port`; 0: none',
       read: ({ settings }) => settings.values.httpPort,
     },
     {
       name: 'server_readiness',
-      kind: 'text',
       meaning: 'The word that `/readyz` answers',
       read: ({ process }) => process.health?.readiness().word,
     },
     {
       name: 'server_ready',
-      kind: 'gauge',
       meaning: '1 while `/readyz` answers 200',
       read: ({ process: { health } }) => health && Number(health.readiness().isReady),
     },
     {
       name: 'server_time_usec',
-      kind: 'gauge',
       unit: 'µs',
       meaning: 'Unix time',
       read: ({ nowMs }) => Math.floor(nowMs()) * 1000,
     },
     {
       name: 'uptime_in_seconds',
-      kind: 'gauge',
       unit: 's',
       meaning: 'Since the process started',
       read: upSeconds,
     },
     {
       name: 'uptime_in_days',
-      kind: 'gauge',
       meaning: 'The same in whole days',
       read: (context) => Math.floor(upSeconds(context) / 86_400),
     },
     { ...constant('hz', 10, 'how often a leader looks for expired keys'), unit: '1/s' },
     {
       name: 'configured_hz',
-      kind: 'gauge',
       unit: '1/s',
       meaning: 'The same',
       read: () => 10,
     },
     {
       name: 'lru_clock',
-      kind: 'gauge',
       unit: 's',
       meaning: 'Seconds since 1970, the lower 24 bits',
       read: ({ nowMs }) => Math.floor(nowMs() / 1000) % 2 ** 24,
@@ -134,34 +117,33 @@ export const cpuSection: MetricSection = {
   metrics: [
     {
       name: 'used_cpu_sys',
-      kind: 'counter',
+      isCounter: true,
       unit: 's',
       meaning: 'System CPU time; CONFIG RESETSTAT does not reset it',
       read: ({ process }) => seconds(process.usage().systemMicroseconds),
     },
     {
       name: 'used_cpu_user',
-      kind: 'counter',
+      isCounter: true,
       unit: 's',
       meaning: 'User CPU time; CONFIG RESETSTAT does not reset it',
       read: ({ process }) => seconds(process.usage().userMicroseconds),
     },
     {
       name: 'event_loop_stalls',
-      kind: 'counter',
+      isCounter: true,
       meaning: 'How often the main thread, or one with replicas, was blocked for 100 ms or more',
       read: ({ process }) => process.health?.stalls().count,
     },
     {
       name: 'event_loop_stalled_ms',
-      kind: 'counter',
+      isCounter: true,
       unit: 'ms',
       meaning: 'Total duration of event loop stalls. Both stall counters survive CONFIG RESETSTAT',
       read: ({ process: { health } }) => health && Math.round(health.stalls().totalMs),
     },
     {
       name: 'threadN',
-      kind: 'text',
       meaning:
         'For each thread, 0 being the main one: `busy_ms` of its event loop, its `groups`, and ' +
         '`sockets`, which is always 0',
@@ -181,7 +163,6 @@ export const modulesSection: MetricSection = {
   metrics: [
     {
       name: 'module',
-      kind: 'text',
       meaning: 'One line for each module of Redis whose commands all groups of the server have',
       lines: ({ process }) =>
         modulesAt(process.applyVersion()).map(({ name, version }) => [

@@ -8,7 +8,7 @@ export const twoPhaseSection: MetricSection = {
   metrics: [
     {
       name: 'crossing_commands',
-      kind: 'counter',
+      isCounter: true,
       meaning:
         'At a proxy: commands and transactions with keys of several groups ' +
         'that used two-phase commit, since the start',
@@ -16,44 +16,42 @@ export const twoPhaseSection: MetricSection = {
     },
     {
       name: 'crossing_reads',
-      kind: 'counter',
+      isCounter: true,
       meaning: 'At a proxy: reads of several groups that needed no locks, since the start',
       read: ({ crossGroup }) => crossGroup?.readAtOnce,
     },
     {
       name: 'crossing_put_off',
-      kind: 'counter',
+      isCounter: true,
       meaning: 'At a proxy: how often a command was deferred to a later batch, since the start',
       read: ({ crossGroup }) => crossGroup?.deferred,
     },
     {
       name: 'rounds_decided',
-      kind: 'counter',
+      isCounter: true,
       meaning: 'Batches of two-phase commits that this replica has decided as the coordinator',
       read: ({ replica }) => replica?.twoPhase.decidedCount(),
     },
     {
       name: 'rounds_loans',
-      kind: 'counter',
+      isCounter: true,
       meaning: 'How often the group has locked and unlocked slots, since the start',
       read: ({ replica }) => replica?.twoPhase.releasedLocks().count,
     },
     {
       name: 'rounds_held_ms',
-      kind: 'counter',
+      isCounter: true,
       unit: 'ms',
       meaning: 'The total duration of those locks',
       read: ({ replica }) => replica && Math.round(replica.twoPhase.releasedLocks().totalMs),
     },
     {
       name: 'rounds_held_slots',
-      kind: 'gauge',
       meaning: 'Slots that are locked now: commands for them wait',
       read: ({ replica }) => replica?.twoPhase.lockedSlotCount(),
     },
     {
       name: 'rounds_oldest_loan_ms',
-      kind: 'gauge',
       unit: 'ms',
       meaning: 'The age of the oldest lock; 0: none',
       read: ({ replica }) => replica && Math.round(replica.twoPhase.oldestLockMs()),

@@ -67,7 +67,7 @@ export function ofField(
     from,
     field,
     meaning: `${field} of INFO: ${metric.meaning}`,
-    type: metric.kind === 'counter' ? 'counter' : 'gauge',
+    type: metric.isCounter ? 'counter' : 'gauge',
     read: (context) => {
       const value = readField(context);
       if (typeof value === 'string') return wordValues[value] ?? Number(value) * scale;
