@@ -35,13 +35,6 @@ const asInRedis = new Set(
   redis_latency_spike_last redis_latency_spike_duration_seconds`.split(/\s+/),
 );
 
-const unitsInNames: Readonly<Record<string, RegExp>> = {
-  bytes: /_bytes/,
-  s: /_sec/,
-  ms: /_ms$/,
-  µs: /_usec/,
-};
-
 const families = metricFamilies.filter((family) => !idleFamilies.includes(family));
 
 const code = (name: string): string => `\`${name}\``;
@@ -80,7 +73,7 @@ function sectionText({ name: section, isExtra, metrics }: Section): string {
       const names = [name, `${name}_human`].filter((each) => metrics.some((m) => m.name === each));
       const exported = families.filter(({ field }) => field === name);
       const notes: string[] = [];
-      if (unit && !unitsInNames[unit]?.test(name)) notes.push(unit);
+      if (unit) notes.push(unit);
       if (isCounter && !exported.some(isTotal)) notes.push('counter');
       const title = [...names.map(code), ...exported.map(familyText)].join(', ');
       return { name, title, meaning, notes };

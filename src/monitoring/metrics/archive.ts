@@ -17,19 +17,16 @@ export const archiveMetrics: readonly Metric[] = [
   },
   {
     name: 'archive_from_ms',
-    unit: 'ms',
     meaning: 'The earliest Unix time that the archive can restore, or 0',
     read: ofArchive((facts) => facts && (facts.status?.range?.fromMs ?? 0)),
   },
   {
     name: 'archive_until_ms',
-    unit: 'ms',
     meaning: 'The latest Unix time that the archive can restore, or 0',
     read: ofArchive((facts) => facts && (facts.status?.range?.untilMs ?? 0)),
   },
   {
     name: 'archive_lag_seconds',
-    unit: 's',
     meaning: 'The period whose writes would be lost with all servers; normally below 10',
     read: ofArchive((facts) => facts && Math.floor(facts.lagMs / 1000)),
   },
@@ -50,7 +47,6 @@ export const archiveMetrics: readonly Metric[] = [
   },
   {
     name: 'archive_last_check_ms',
-    unit: 'ms',
     meaning: 'Unix time of the last check of the archived objects, or 0',
     read: ofArchive((facts) => facts && (facts.status?.checkedMs ?? 0)),
   },

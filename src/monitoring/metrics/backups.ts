@@ -16,7 +16,6 @@ function statusOf(problem: string | undefined): string {
 export const backupMetrics: readonly Metric[] = [
   {
     name: 'backup_every_seconds',
-    unit: 's',
     meaning: 'The option `backup-every`; 0: no scheduled backups',
     read: ofBackups((facts) => facts?.everySeconds ?? 0),
   },
@@ -28,7 +27,6 @@ export const backupMetrics: readonly Metric[] = [
   },
   {
     name: 'backup_age_seconds',
-    unit: 's',
     meaning:
       'Time since the last successful backup, or else since startup. Omitted without a ' +
       'schedule',
@@ -46,13 +44,11 @@ export const backupMetrics: readonly Metric[] = [
   },
   {
     name: 'backup_last_bytes',
-    unit: 'bytes',
     meaning: 'Size of the last successful backup, or 0',
     read: ofBackups((facts) => facts?.last?.bytes ?? 0),
   },
   {
     name: 'backup_last_duration_seconds',
-    unit: 's',
     meaning: 'Time to copy and verify the last successful backup, or 0',
     read: ofBackups((facts) => (facts?.last?.durationMs ?? 0) / 1000),
   },

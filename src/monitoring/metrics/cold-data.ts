@@ -5,7 +5,6 @@ import type { Metric } from './metric.js';
 export const coldDataMetrics: readonly Metric[] = [
   {
     name: 'cold_data_bytes',
-    unit: 'bytes',
     meaning: 'The part of `used_memory_dataset` that is only on disk',
     read: ({ process }) => process.cold?.total('coldBytes'),
   },
@@ -24,14 +23,12 @@ export const coldDataMetrics: readonly Metric[] = [
   {
     name: 'cold_read_bytes',
     isCounter: true,
-    unit: 'bytes',
     meaning: 'The size of all cold reads',
     read: ({ process }) => process.cold?.total('readBytes'),
   },
   {
     name: 'cold_read_usec',
     isCounter: true,
-    unit: 'µs',
     meaning: 'The latency of all cold reads, including the wait for a thread',
     read: ({ process: { cold } }) => cold && Math.round(1000 * cold.total('readMs')),
   },
@@ -44,7 +41,6 @@ export const coldDataMetrics: readonly Metric[] = [
   {
     name: 'cold_blocking_usec',
     isCounter: true,
-    unit: 'µs',
     meaning: 'The time of all blocking cold reads',
     read: ({ process: { cold } }) => cold && Math.round(1000 * cold.total('blockingMs')),
   },

@@ -34,7 +34,6 @@ export const latencystatsSection: MetricSection = {
   metrics: [
     {
       name: 'latency_percentiles_usec_<command>',
-      unit: 'µs',
       meaning:
         'p50, p99 and p99.9 of the execution time, rounded up to a bucket of LATENCY ' +
         'HISTOGRAM (at most double)',

@@ -29,13 +29,11 @@ export const feedsSection: MetricSection = {
     },
     {
       name: 'feed_backlog_bytes',
-      unit: 'bytes',
       meaning: 'The size of the outboxes',
       read: ({ feeds }) => feeds().backlogBytes,
     },
     {
       name: 'feed_lag_ms',
-      unit: 'ms',
       meaning: 'The age of the oldest event in an outbox',
       read: ({ feeds }) => feeds().lagMs,
     },

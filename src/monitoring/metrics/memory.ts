@@ -112,7 +112,6 @@ export const memorySection: MetricSection = {
     },
     {
       name: 'mem_fragmentation_bytes',
-      unit: 'bytes',
       meaning: '`used_memory_rss` minus `used_memory`',
       read: ({ process }) => process.residentBytes() - process.memoryBytes(),
     },

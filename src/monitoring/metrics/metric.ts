@@ -8,6 +8,7 @@ export interface MetricColumns {
   readonly name: string;
   /** It only rises, until a restart or CONFIG RESETSTAT. Other fields are gauges for Prometheus. */
   readonly isCounter?: true;
+  /** For the reference, if the name does not have it, as in `_bytes`, `_sec`, `_ms` or `_usec`. */
   readonly unit?: 'bytes' | 's' | 'µs' | 'ms' | '1/s';
   /** One sentence, without a full stop. */
   readonly meaning: string;

@@ -46,23 +46,18 @@ export const persistenceSection: MetricSection = {
     },
     {
       name: 'rdb_last_bgsave_time_sec',
-      unit: 's',
       meaning: 'Duration of the last snapshot; -1 if there was none since startup',
       read: ({ replica }) => wholeSeconds(replica?.snapshots.status().lastMs),
     },
     {
       name: 'rdb_current_bgsave_time_sec',
-      unit: 's',
       meaning: 'Duration of the running snapshot, or -1',
       read: ({ replica }) => wholeSeconds(replica?.snapshots.status().takingMs),
     },
     constant('aof_enabled', 1, 'the Raft log holds every write'),
     constant('aof_rewrite_in_progress', 0),
-    {
-      ...constant('aof_last_rewrite_time_sec', -1, 'the log is truncated, never rewritten'),
-      unit: 's',
-    },
-    { ...constant('aof_current_rewrite_time_sec', -1), unit: 's' },
+    constant('aof_last_rewrite_time_sec', -1, 'the log is truncated, never rewritten'),
+    constant('aof_current_rewrite_time_sec', -1),
     constant('aof_last_bgrewrite_status', 'ok'),
     constant('aof_last_write_status', 'ok', 'the server exits if a write fails'),
     {
@@ -75,19 +70,16 @@ export const persistenceSection: MetricSection = {
     idleMetrics('persistence'),
     {
       name: 'disk_free_bytes',
-      unit: 'bytes',
       meaning: 'Free space on the disk of this replica, read once a second',
       read: ({ replica }) => replica?.disk.freeBytes ?? 0,
     },
     {
       name: 'disk_total_bytes',
-      unit: 'bytes',
       meaning: 'Size of that disk',
       read: ({ replica }) => replica?.disk.totalBytes,
     },
     {
       name: 'disk_min_free_bytes',
-      unit: 'bytes',
       meaning: 'The option `min-free-disk`',
       read: ({ settings }) => settings.values.minFreeDisk,
     },
@@ -98,7 +90,6 @@ export const persistenceSection: MetricSection = {
     },
     {
       name: 'history_seconds',
-      unit: 's',
       meaning: 'How far back the history reaches. A proxy reports what all leaders have',
       read: ({ replica, groupSnapshots, nowMs }) => {
         const startMs = replica?.history?.earliest?.stamp ?? groupSnapshots?.historyStartMs;

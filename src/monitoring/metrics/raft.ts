@@ -121,7 +121,6 @@ export const raftSection: MetricSection = {
     },
     {
       name: 'raft_log_bytes',
-      unit: 'bytes',
       meaning: 'Size of the log on disk',
       read: ({ replica }) => replica?.raft().logBytes,
     },
@@ -137,7 +136,6 @@ export const raftSection: MetricSection = {
     },
     {
       name: 'raft_snapshot_bytes',
-      unit: 'bytes',
       meaning: 'Size of the newest snapshot',
       read: ({ replica }) => {
         const newest = replica?.snapshots.status().newest;
@@ -146,13 +144,11 @@ export const raftSection: MetricSection = {
     },
     {
       name: 'raft_history_bytes',
-      unit: 'bytes',
       meaning: 'Size of the snapshots and log that are kept only as history',
       read: ({ replica }) => replica?.history?.byteLength ?? 0,
     },
     {
       name: 'raft_snapshot_log_bytes',
-      unit: 'bytes',
       meaning: 'Log written since the newest snapshot',
       read: ({ replica }) => replica?.snapshots.status().logBytes,
     },

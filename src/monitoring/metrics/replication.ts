@@ -85,7 +85,6 @@ export const replicationSection: MetricSection = {
     },
     {
       name: 'master_last_io_seconds_ago',
-      unit: 's',
       meaning: '0 while a leader is known, else -1, at a follower',
       read: ofSlave(({ topology }) => (topology.leader === undefined ? -1 : 0)),
     },

@@ -80,13 +80,11 @@ export const serverSection: MetricSection = {
     },
     {
       name: 'server_time_usec',
-      unit: 'µs',
       meaning: 'Unix time',
       read: ({ nowMs }) => Math.floor(nowMs()) * 1000,
     },
     {
       name: 'uptime_in_seconds',
-      unit: 's',
       meaning: 'Since the process started',
       read: upSeconds,
     },
@@ -138,7 +136,6 @@ export const cpuSection: MetricSection = {
     {
       name: 'event_loop_stalled_ms',
       isCounter: true,
-      unit: 'ms',
       meaning: 'Total duration of event loop stalls. Both stall counters survive CONFIG RESETSTAT',
       read: ({ process: { health } }) => health && Math.round(health.stalls().totalMs),
     },

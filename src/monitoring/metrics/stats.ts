@@ -28,14 +28,12 @@ export const statsSection: MetricSection = {
     {
       name: 'total_net_input_bytes',
       isCounter: true,
-      unit: 'bytes',
       meaning: 'Read from clients',
       read: ({ statistics }) => statistics.netInputBytes,
     },
     {
       name: 'total_net_output_bytes',
       isCounter: true,
-      unit: 'bytes',
       meaning: 'Written to clients',
       read: ({ statistics }) => statistics.netOutputBytes,
     },

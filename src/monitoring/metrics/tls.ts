@@ -13,13 +13,11 @@ export const tlsSection: MetricSection = {
   metrics: [
     {
       name: 'tls_server_cert_expires_in_seconds',
-      unit: 's',
       meaning: "Until the server's certificate expires; negative afterwards, 0 without one",
       read: (context) => secondsLeft(context, context.process.certificates?.present.validity),
     },
     {
       name: 'tls_ca_cert_expires_in_seconds',
-      unit: 's',
       meaning: 'The same for the certificate in `tls-ca-cert-file` that expires first',
       read: (context) =>
         secondsLeft(context, context.process.certificates?.present.authorityValidity),

@@ -41,7 +41,6 @@ export const twoPhaseSection: MetricSection = {
     {
       name: 'rounds_held_ms',
       isCounter: true,
-      unit: 'ms',
       meaning: 'The total duration of those locks',
       read: ({ replica }) => replica && Math.round(replica.twoPhase.releasedLocks().totalMs),
     },
@@ -52,7 +51,6 @@ export const twoPhaseSection: MetricSection = {
     },
     {
       name: 'rounds_oldest_loan_ms',
-      unit: 'ms',
       meaning: 'The age of the oldest lock; 0: none',
       read: ({ replica }) => replica && Math.round(replica.twoPhase.oldestLockMs()),
     },
