@@ -65,7 +65,7 @@ function entriesText(entries: readonly Entry[], zeros: readonly string[]): strin
     .join('\n');
 }
 
-function sectionText({ name: section, isExtra, metrics }: Section): string {
+function sectionText({ title: section, isExtra, metrics }: Section): string {
   const zeros = metrics.find(({ name }) => name === '<others>');
   const entries = metrics
     .filter((metric) => metric !== zeros && !metric.name.endsWith('_human'))
@@ -79,7 +79,7 @@ function sectionText({ name: section, isExtra, metrics }: Section): string {
       return { name, title, meaning, notes };
     });
   if (entries.length === 0) return '';
-  const heading = `### ${section}${isExtra === true ? ' (extra)' : ''}\n\n`;
+  const heading = `### ${section.toLowerCase()}${isExtra === true ? ' (extra)' : ''}\n\n`;
   return heading + entriesText(entries, zeros?.meaning.match(/`\w+`/g) ?? []);
 }
 

@@ -8,7 +8,6 @@ function highest(numbers: readonly number[]): number {
 }
 
 export const clientsSection: MetricSection = {
-  name: 'clients',
   title: 'Clients',
   metrics: [
     {

@@ -4,7 +4,6 @@ import { databaseCount } from '../../../sqlite-sm/internal.js';
 import type { MetricSection } from './metric.js';
 
 export const clusterSection: MetricSection = {
-  name: 'cluster',
   title: 'Cluster',
   metrics: [
     {
@@ -63,7 +62,6 @@ export const clusterSection: MetricSection = {
 };
 
 export const keyspaceSection: MetricSection = {
-  name: 'keyspace',
   title: 'Keyspace',
   metrics: [
     {

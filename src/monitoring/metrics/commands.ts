@@ -3,7 +3,6 @@
 import type { MetricSection } from './metric.js';
 
 export const commandstatsSection: MetricSection = {
-  name: 'commandstats',
   title: 'Commandstats',
   isExtra: true,
   metrics: [
@@ -28,7 +27,6 @@ export const commandstatsSection: MetricSection = {
 };
 
 export const latencystatsSection: MetricSection = {
-  name: 'latencystats',
   title: 'Latencystats',
   isExtra: true,
   metrics: [
@@ -52,7 +50,6 @@ export const latencystatsSection: MetricSection = {
 };
 
 export const errorstatsSection: MetricSection = {
-  name: 'errorstats',
   title: 'Errorstats',
   metrics: [
     {

@@ -3,7 +3,6 @@
 import type { MetricSection } from './metric.js';
 
 export const feedsSection: MetricSection = {
-  name: 'feeds',
   title: 'Feeds',
   isExtra: true,
   metrics: [

@@ -15,7 +15,8 @@ export function infoText(context: ServerContext, names: readonly string[]): stri
   return metricSections
     .filter(({ isOfReplica }) => isOfReplica !== true || context.replica !== undefined)
     .filter(
-      ({ name, isExtra }) => wantsAll || (wantsDefault && isExtra !== true) || names.includes(name),
+      ({ title, isExtra }) =>
+        wantsAll || (wantsDefault && isExtra !== true) || names.includes(title.toLowerCase()),
     )
     .map((section) => sectionText(context, section))
     .join('\r\n');

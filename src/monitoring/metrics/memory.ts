@@ -20,7 +20,6 @@ function withShortForm(size: MetricColumns & { read(context: ServerContext): num
 }
 
 export const memorySection: MetricSection = {
-  name: 'memory',
   title: 'Memory',
   metrics: [
     ...withShortForm({

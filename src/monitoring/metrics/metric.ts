@@ -24,9 +24,7 @@ export type Metric = MetricColumns &
   );
 
 export interface MetricSection {
-  /** Lower case, as in an INFO command. */
-  readonly name: string;
-  /** The heading of the section. */
+  /** The heading of the section. In lower case, it is its name in an INFO command. */
   readonly title: string;
   /** Shown only when it is asked for by name, or by `all` or `everything`. */
   readonly isExtra?: true;

@@ -12,7 +12,6 @@ function wholeSeconds(milliseconds: number | undefined): number {
 }
 
 export const persistenceSection: MetricSection = {
-  name: 'persistence',
   title: 'Persistence',
   metrics: [
     constant('loading', 0, 'a server accepts clients when its state is loaded'),

@@ -36,7 +36,6 @@ export function membersOf({ replica, topology }: ServerContext): readonly Member
 }
 
 export const raftSection: MetricSection = {
-  name: 'raft',
   title: 'Raft',
   isOfReplica: true,
   metrics: [
@@ -202,7 +201,6 @@ export const raftSection: MetricSection = {
 };
 
 export const sqliteSection: MetricSection = {
-  name: 'sqlite',
   title: 'SQLite',
   isOfReplica: true,
   metrics: [

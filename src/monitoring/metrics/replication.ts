@@ -58,7 +58,6 @@ function droppedLines({ cluster, replica }: ServerContext): (readonly [string, s
 }
 
 export const replicationSection: MetricSection = {
-  name: 'replication',
   title: 'Replication',
   metrics: [
     {

@@ -13,7 +13,6 @@ function ofQueries({ statistics }: ServerContext, count: 'calls' | 'failedCalls'
 }
 
 export const searchSection: MetricSection = {
-  name: 'search',
   title: 'Search',
   isExtra: true,
   metrics: [

@@ -14,7 +14,6 @@ function seconds(microseconds: number): string {
 }
 
 export const serverSection: MetricSection = {
-  name: 'server',
   title: 'Server',
   metrics: [
     {
@@ -110,7 +109,6 @@ export const serverSection: MetricSection = {
 };
 
 export const cpuSection: MetricSection = {
-  name: 'cpu',
   title: 'CPU',
   metrics: [
     {
@@ -155,7 +153,6 @@ export const cpuSection: MetricSection = {
 };
 
 export const modulesSection: MetricSection = {
-  name: 'modules',
   title: 'Modules',
   metrics: [
     {

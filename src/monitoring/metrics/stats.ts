@@ -4,7 +4,6 @@ import { idleMetrics } from './idle.js';
 import type { MetricSection } from './metric.js';
 
 export const statsSection: MetricSection = {
-  name: 'stats',
   title: 'Stats',
   metrics: [
     {

@@ -8,7 +8,6 @@ function secondsLeft({ nowMs }: ServerContext, validity: Validity | undefined): 
 }
 
 export const tlsSection: MetricSection = {
-  name: 'tls',
   title: 'TLS',
   metrics: [
     {

@@ -3,7 +3,6 @@
 import type { MetricSection } from './metric.js';
 
 export const twoPhaseSection: MetricSection = {
-  name: 'rounds',
   title: 'Rounds',
   metrics: [
     {
