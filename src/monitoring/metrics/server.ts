@@ -26,11 +26,7 @@ export const serverSection: MetricSection = {
       meaning: 'Always 00000000, as in a release of Redis',
       read: () => '00000000',
     },
-    {
-      name: 'redis_git_dirty',
-      meaning: 'Always 0',
-      read: () => 0,
-    },
+    constant('redis_git_dirty', 0),
     {
       name: 'redis_mode',
       meaning: '`cluster`; at a proxy `standalone`',
@@ -46,7 +42,7 @@ export const serverSection: MetricSection = {
       meaning: 'Operating system and processor',
       read: ({ process }) => process.system,
     },
-    { name: 'arch_bits', meaning: 'Always 64', read: () => 64 },
+    constant('arch_bits', 64),
     {
       name: 'process_id',
       meaning: 'The process id',
@@ -93,12 +89,7 @@ export const serverSection: MetricSection = {
       read: (context) => Math.floor(upSeconds(context) / 86_400),
     },
     { ...constant('hz', 10, 'how often a leader looks for expired keys'), unit: '1/s' },
-    {
-      name: 'configured_hz',
-      unit: '1/s',
-      meaning: 'The same',
-      read: () => 10,
-    },
+    { ...constant('configured_hz', 10), unit: '1/s' },
     {
       name: 'lru_clock',
       unit: 's',
