@@ -24,7 +24,7 @@ export interface OptionRow {
   readonly default: OptionValue;
   /** The server does not start without this option. */
   readonly isRequired?: true;
-  readonly unit?: 'min' | 's' | 'ms' | 'µs' | 'bytes';
+  readonly unit?: 'min' | 's' | 'ms' | 'µs';
   /** For numbers, inclusive. */
   readonly min?: number;
   readonly max?: number;
@@ -35,7 +35,7 @@ export interface OptionRow {
   readonly meaning: string;
   /** Present where the reason is not obvious. */
   readonly whyDefault?: string;
-  /** The difference from the parameter of Redis with the same name. */
+  /** The difference from the parameter of Redis with the same name, apart from `isMutable`. */
   readonly redisDiffers?: string;
   /** CONFIG SET can change it while the server runs. */
   readonly isMutable?: true;
@@ -59,7 +59,6 @@ export const serverOptionTable = {
     default: '',
     isRequired: true,
     meaning: "The server's directory, created by `holt init`",
-    redisDiffers: 'Unlike in Redis, CONFIG SET cannot change it',
   },
   join: {
     type: 'text',
@@ -171,7 +170,6 @@ export const serverOptionTable = {
       'Listen addresses, separated by spaces. `*` means all IPv4 and `::*` all IPv6 ' +
       'addresses; `-` marks an optional one. Beyond loopback, a password and a bus secret are' +
       ' required',
-    redisDiffers: 'Unlike in Redis, CONFIG SET cannot change it',
   },
   'announce-host': {
     type: 'host',
@@ -259,13 +257,11 @@ export const serverOptionTable = {
     meaning:
       'PEM file with the server certificate, followed by the intermediate certificates. All ' +
       'certificate files are reloaded when they change',
-    redisDiffers: 'Unlike in Redis, CONFIG SET cannot change it',
   },
   'tls-key-file': {
     type: 'text',
     default: '',
     meaning: 'File with the private key of the certificate, in PEM',
-    redisDiffers: 'Unlike in Redis, CONFIG SET cannot change it',
   },
   'tls-key-file-pass': {
     type: 'text',
@@ -278,7 +274,6 @@ export const serverOptionTable = {
     type: 'text',
     default: '',
     meaning: 'PEM file with the trusted CA certificates',
-    redisDiffers: 'Unlike in Redis, CONFIG SET cannot change it',
   },
   'tls-auth-clients': {
     type: 'choice',
@@ -307,13 +302,11 @@ export const serverOptionTable = {
     meaning:
       'Ciphers for TLS 1.2, as OpenSSL names them, separated by colons; empty: those that ' +
       'Node.js considers safe',
-    redisDiffers: 'Unlike in Redis, CONFIG SET cannot change it',
   },
   'tls-ciphersuites': {
     type: 'text',
     default: '',
     meaning: 'The same for TLS 1.3',
-    redisDiffers: 'Unlike in Redis, CONFIG SET cannot change it',
   },
   'http-port': {
     type: 'integer',
@@ -503,7 +496,6 @@ export const serverOptionTable = {
   'max-segment-file-size': {
     type: 'memory',
     default: 64 * MiB,
-    unit: 'bytes',
     min: MiB,
     max: 1024 * MiB,
     meaning: 'The size of a segment of the Raft log',
@@ -511,7 +503,6 @@ export const serverOptionTable = {
   'snapshot-min-log-size': {
     type: 'memory',
     default: 512 * MiB,
-    unit: 'bytes',
     min: MiB,
     max: 1024 * 1024 * MiB,
     meaning:
@@ -583,7 +574,6 @@ export const serverOptionTable = {
   'archive-max-backlog': {
     type: 'memory',
     default: 4096 * MiB,
-    unit: 'bytes',
     min: 0,
     max: 1024 * 1024 * MiB,
     isMutable: true,
@@ -640,7 +630,6 @@ export const serverOptionTable = {
   'min-free-disk': {
     type: 'memory',
     default: 1024 * MiB,
-    unit: 'bytes',
     min: 0,
     max: 1024 * 1024 * MiB,
     isMutable: true,
@@ -678,7 +667,6 @@ export const serverOptionTable = {
   'slot-move-rate': {
     type: 'memory',
     default: 0,
-    unit: 'bytes',
     min: 0,
     max: 1024 * 1024 * MiB,
     isMutable: true,
@@ -699,7 +687,6 @@ export const serverOptionTable = {
   'value-memory': {
     type: 'memory',
     default: 0,
-    unit: 'bytes',
     min: 0,
     max: 1024 * 1024 * MiB,
     isMutable: true,
@@ -712,7 +699,6 @@ export const serverOptionTable = {
   maxmemory: {
     type: 'memory',
     default: 0,
-    unit: 'bytes',
     min: 0,
     max: Number.MAX_SAFE_INTEGER,
     isMutable: true,

@@ -5,12 +5,7 @@ import { type OptionRow, optionRows } from '../../src/options/options.js';
 import { redisParameters } from '../../src/options/redis-parameters.js';
 
 /** The introduction of the page says these once for all options. */
-const implied = new Set([
-  'Values: yes, no',
-  'Values: no, yes',
-  'Values: 0 to 2147483647',
-  'Unlike in Redis, CONFIG SET cannot change it',
-]);
+const implied = new Set(['Values: yes, no', 'Values: no, yes', 'Values: 0 to 2147483647']);
 
 function valuesText({ type, min, max, choices }: OptionRow): string {
   if (min === undefined || max === undefined) return choices?.join(', ') ?? '';
