@@ -52,6 +52,10 @@ const MiB = 1024 * 1024;
 /** The largest of Redis' `int` parameters. */
 const intMax = 2 ** 31 - 1;
 
+const seconds = { type: 'integer', unit: 's', min: 0, max: intMax } as const;
+const upToYear = { ...seconds, max: 31_536_000 } as const;
+const upToTebibyte = { type: 'memory', min: 0, max: 1024 * 1024 * MiB } as const;
+
 /** In the order of `--help`. */
 export const serverOptionTable = {
   dir: {
@@ -143,11 +147,8 @@ export const serverOptionTable = {
     meaning: 'The failure domain of a new server, such as its rack. Replicas are spread over zones',
   },
   'replace-after': {
-    type: 'integer',
+    ...seconds,
     default: 0,
-    unit: 's',
-    min: 0,
-    max: intMax,
     isMutable: true,
     meaning:
       'Rebuilds the replicas of a server elsewhere when it has been down this long; 0: never.' +
@@ -341,20 +342,14 @@ export const serverOptionTable = {
     whyDefault: 'ten thousand clients, plus some that are reconnecting',
   },
   timeout: {
-    type: 'integer',
+    ...seconds,
     default: 0,
-    unit: 's',
-    min: 0,
-    max: intMax,
     isMutable: true,
     meaning: 'Closes connections that are idle this long; 0: never',
   },
   'tcp-keepalive': {
-    type: 'integer',
+    ...seconds,
     default: 300,
-    unit: 's',
-    min: 0,
-    max: intMax,
     isMutable: true,
     meaning: 'Idle time before TCP keepalive probes, for new connections; 0: none',
   },
@@ -501,10 +496,9 @@ export const serverOptionTable = {
     meaning: 'The size of a segment of the Raft log',
   },
   'snapshot-min-log-size': {
-    type: 'memory',
+    ...upToTebibyte,
     default: 512 * MiB,
     min: MiB,
-    max: 1024 * 1024 * MiB,
     meaning:
       'A snapshot is taken when the log since the last one has this size, or half the size of ' +
       'that snapshot if that is more. With the default value it may be postponed while the ' +
@@ -514,11 +508,8 @@ export const serverOptionTable = {
       'failure has to apply this log',
   },
   'snapshot-period-seconds': {
-    type: 'integer',
+    ...upToYear,
     default: 0,
-    unit: 's',
-    min: 0,
-    max: 31_536_000,
     meaning:
       'A snapshot is also taken when the last one is this old and there were writes since; 0: ' +
       'after an hour, or up to a day if the data is large and little of it has changed',
@@ -545,11 +536,8 @@ export const serverOptionTable = {
     whyDefault: 'each takes as much space as all data',
   },
   'history-window': {
-    type: 'integer',
+    ...upToYear,
     default: 3600,
-    unit: 's',
-    min: 0,
-    max: 31_536_000,
     isMutable: true,
     meaning:
       'How far back a replica keeps earlier snapshots and log, to undo mistakes. Heavy writing ' +
@@ -564,18 +552,14 @@ export const serverOptionTable = {
       'backups. Give all servers the same one',
   },
   'archive-keep': {
-    type: 'integer',
+    ...upToYear,
     default: 604_800,
-    unit: 's',
     min: 1,
-    max: 31_536_000,
     meaning: 'How far back the archive reaches. Seven base backups are taken in this time',
   },
   'archive-max-backlog': {
-    type: 'memory',
+    ...upToTebibyte,
     default: 4096 * MiB,
-    min: 0,
-    max: 1024 * 1024 * MiB,
     isMutable: true,
     meaning:
       'How much log a replica keeps only because it is not archived yet. With more, the archive ' +
@@ -589,11 +573,8 @@ export const serverOptionTable = {
       'share one',
   },
   'backup-every': {
-    type: 'integer',
+    ...upToYear,
     default: 0,
-    unit: 's',
-    min: 0,
-    max: 31_536_000,
     meaning: 'A backup is taken when the newest one in `backup-dir` is this old; 0: never',
   },
   'backup-keep': {
@@ -628,10 +609,8 @@ export const serverOptionTable = {
     meaning: '`backup-hook` is killed after this long',
   },
   'min-free-disk': {
-    type: 'memory',
+    ...upToTebibyte,
     default: 1024 * MiB,
-    min: 0,
-    max: 1024 * 1024 * MiB,
     isMutable: true,
     meaning:
       'Below this much free space, a server transfers its leaderships, or else refuses writes' +
@@ -665,10 +644,8 @@ export const serverOptionTable = {
       'while there are JSON documents, suggestions, Bloom filters or vector sets',
   },
   'slot-move-rate': {
-    type: 'memory',
+    ...upToTebibyte,
     default: 0,
-    min: 0,
-    max: 1024 * 1024 * MiB,
     isMutable: true,
     meaning:
       'Maximum bytes per second that a group sends in slot moves, not counting concurrent ' +
@@ -685,10 +662,8 @@ export const serverOptionTable = {
       'as far as the cores and the memory allow',
   },
   'value-memory': {
-    type: 'memory',
+    ...upToTebibyte,
     default: 0,
-    min: 0,
-    max: 1024 * 1024 * MiB,
     isMutable: true,
     meaning:
       'Memory for keys and values of all replicas of a server. Strings and collections ' +
