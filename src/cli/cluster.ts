@@ -12,6 +12,7 @@ import { DirectoryError } from '../disk/index.js';
 import type { ClusterStatus, Preview } from '../metadata/index.js';
 import type { Diagnosis } from '../monitoring/index.js';
 import { accessOf } from './access.js';
+import { flag } from './arguments.js';
 import { type AskedServer, askCluster, isUnknownSubcommand, type Words } from './cluster-report.js';
 import { movesText, previewText, problemsText, statusText } from './cluster-text.js';
 import { withExitCode1 } from './exit.js';
@@ -48,11 +49,7 @@ const replicas = {
   describe: 'Replicas of each group, on as many servers',
 } as const;
 
-const dryRun = {
-  type: 'boolean',
-  default: false,
-  describe: 'Show what would move, and change nothing',
-} as const;
+const dryRun = flag('Show what would move, and change nothing');
 
 /** As in a container, where every command has the variables of the server. */
 function hasServerVariables(): boolean {
@@ -78,7 +75,7 @@ function initServer(
 export function clusterCommands(command: Argv): Argv {
   return command
     .options(connectOptions)
-    .option('json', { type: 'boolean', default: false, describe: 'Print JSON' })
+    .option('json', flag('Print JSON'))
     .option('wait', {
       type: 'boolean',
       default: true,
@@ -128,12 +125,7 @@ export function clusterCommands(command: Argv): Argv {
     .command(
       'check-sharding',
       'Show the recent scripts and commands that can fail with several groups',
-      (check) =>
-        check.option('reset', {
-          type: 'boolean',
-          default: false,
-          describe: 'Forget the requests seen so far',
-        }),
+      (check) => check.option('reset', flag('Forget the requests seen so far')),
       async (args) =>
         runShardingCheck(
           askedServer(connectArguments(args, args.reset ? 'changes' : 'reads')),
@@ -168,11 +160,10 @@ export function clusterCommands(command: Argv): Argv {
       'add-replica <group> <server>',
       'Place a replica of a group on a server, or make its learner a voter',
       (add) =>
-        add.positional('group', group).positional('server', server).option('learner', {
-          type: 'boolean',
-          default: false,
-          describe: 'The replica does not vote',
-        }),
+        add
+          .positional('group', group)
+          .positional('server', server)
+          .option('learner', flag('The replica does not vote')),
       (args) =>
         change(args, [args.learner ? 'ADD-LEARNER' : 'ADD-REPLICA', args.group, args.server]),
     )
@@ -223,11 +214,7 @@ export function clusterCommands(command: Argv): Argv {
             demandOption: true,
             describe: 'host:port of each server, as `status` shows it',
           })
-          .option('shrink-only', {
-            type: 'boolean',
-            default: false,
-            describe: 'Do nothing unless there is a server to remove',
-          }),
+          .option('shrink-only', flag('Do nothing unless there is a server to remove')),
       (args) => runSetServers(connectArguments(args), args.addresses, args.shrinkOnly),
     )
     .command(
@@ -259,12 +246,7 @@ export function clusterCommands(command: Argv): Argv {
     .command(
       'moves',
       'Show the progress of slot and replica moves',
-      (moves) =>
-        moves.option('watch', {
-          type: 'boolean',
-          default: false,
-          describe: 'Show changes until nothing moves',
-        }),
+      (moves) => moves.option('watch', flag('Show changes until nothing moves')),
       async (args) => showMoves(connectArguments(args, 'reads'), args.watch),
     )
     .command(
@@ -289,10 +271,7 @@ export function clusterCommands(command: Argv): Argv {
             ...number,
             describe: 'Entry at which they wait, as `status` shows it',
           })
-          .option('dry-run', {
-            ...dryRun,
-            describe: 'Show the command and its keys, and change nothing',
-          }),
+          .option('dry-run', flag('Show the command and its keys, and change nothing')),
       (args) => change(args, ['LEAVE-OUT', args.group, args.entry], 'overwrites'),
     )
     .command(
@@ -301,10 +280,10 @@ export function clusterCommands(command: Argv): Argv {
       (free) =>
         free
           .positional('group', { ...group, describe: 'Number of the lost group' })
-          .option('dry-run', {
-            ...dryRun,
-            describe: 'Show what would take effect and what is uncertain, and change nothing',
-          }),
+          .option(
+            'dry-run',
+            flag('Show what would take effect and what is uncertain, and change nothing'),
+          ),
       (args) => runFreeSlots(connectArguments(args, 'overwrites'), args.group),
     )
     .demandCommand(1, 'Give a command: see `holt cluster --help`');

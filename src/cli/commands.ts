@@ -4,6 +4,7 @@
 import type { Argv } from 'yargs';
 import { accessOptions } from './access.js';
 import { runAdopt } from './adopt.js';
+import { flag } from './arguments.js';
 import { runBackup } from './backup.js';
 import { decryptionOptions, encryptionOptions } from './buckets.js';
 import { clusterCommands, printStatus } from './cluster.js';
@@ -137,10 +138,7 @@ export function holtCommands(program: Argv): Argv {
     .command(
       'status',
       'Show servers, groups, replicas, and problems with their remedies',
-      (command) =>
-        command
-          .options(connectOptions)
-          .option('json', { type: 'boolean', default: false, describe: 'Print JSON' }),
+      (command) => command.options(connectOptions).option('json', flag('Print JSON')),
       (args) => printStatus(findServer(args, { effect: 'reads' })),
     )
     .command(
@@ -153,11 +151,7 @@ export function holtCommands(program: Argv): Argv {
             type: 'string',
             describe: 'host:port of its HTTP port. Default: HOLT_HTTP_PORT on this machine',
           })
-          .option('live', {
-            type: 'boolean',
-            default: false,
-            describe: 'Only ask whether its process answers',
-          })
+          .option('live', flag('Only ask whether its process answers'))
           .option('wait', secondsOption(0, 'How long to wait until it is ready')),
       (args) => runHealth(args),
     )
@@ -208,11 +202,9 @@ export function holtCommands(program: Argv): Argv {
       'snapshot',
       'Take a snapshot of a replica now',
       (command) =>
-        command.options({ ...replicaOptions, group: groupOption }).option('hold', {
-          type: 'boolean',
-          default: false,
-          describe: 'Keep it until the file "held" in its directory is removed',
-        }),
+        command
+          .options({ ...replicaOptions, group: groupOption })
+          .option('hold', flag('Keep it until the file "held" in its directory is removed')),
       (args) => runSnapshot(findReplica(args, { effect: 'changes' }, args.group)),
     )
     .command(
@@ -235,7 +227,7 @@ export function holtCommands(program: Argv): Argv {
       (command) =>
         command
           .options(connectOptions)
-          .option('json', { type: 'boolean', default: false, describe: 'Print JSON' })
+          .option('json', flag('Print JSON'))
           .option('from', { type: 'string', describe: 'Read this archive instead of a cluster' }),
       (args) => runHistory(args),
     )
@@ -289,11 +281,7 @@ export function holtCommands(program: Argv): Argv {
       'recover',
       'Turn the only surviving server into a new cluster',
       (command) =>
-        command.option('dir', requiredDirectory).option('yes', {
-          type: 'boolean',
-          default: false,
-          describe: 'Do not ask for confirmation',
-        }),
+        command.option('dir', requiredDirectory).option('yes', flag('Do not ask for confirmation')),
       (args) => runRecover(args),
     );
   return importCommands(program).command(

@@ -38,7 +38,7 @@ import {
   writeRdbFile,
 } from '../export/index.js';
 import { findArchive } from './archive/index.js';
-import type { ArgumentsOf } from './arguments.js';
+import { type ArgumentsOf, repeatable } from './arguments.js';
 import { decryptionOptions, encryptionOptions, fileUploader, localSources } from './buckets.js';
 import { fullDiskError, onDisk } from './disk-error.js';
 import { UsageError } from './exit.js';
@@ -74,12 +74,7 @@ export const exportOptions = {
     describe: 'An RDB file, or JSON Lines for `holt import` and other programs',
     defaultDescription: 'rdb',
   },
-  match: {
-    type: 'string',
-    array: true,
-    nargs: 1,
-    describe: 'For JSON Lines: only the keys that match a pattern, as in KEYS. Repeatable',
-  },
+  match: repeatable('For JSON Lines: only the keys that match a pattern, as in KEYS. Repeatable'),
   for: {
     choices: rdbFormats,
     default: rdbFormats[0],

@@ -8,6 +8,7 @@ import type { Access, AdminReply } from '../cluster/index.js';
 import { AdminError, ask, askLeader } from '../cluster/index.js';
 import { type Address, parseAddress } from '../options/index.js';
 import { type AccessArguments, accessOf } from './access.js';
+import { flag } from './arguments.js';
 import { table } from './cluster-text.js';
 import { findReplica, groupOption, replicaOptions } from './find-server.js';
 import { fieldsOf } from './reply-fields.js';
@@ -33,7 +34,7 @@ export interface ListedMember {
 export function membersCommands(command: Argv): Argv {
   return command
     .options({ ...replicaOptions, group: groupOption })
-    .option('json', { type: 'boolean', default: false, describe: 'Print JSON' })
+    .option('json', flag('Print JSON'))
     .command(
       'list',
       'Show the members, and how much of the log each has',

@@ -1,6 +1,7 @@
 // The commands that move data between Redis and Holt, with their options.
 
 import type { Argv } from 'yargs';
+import { flag } from '../arguments.js';
 import { UsageError } from '../exit.js';
 import { connectOptions, findServer, type Search, type ServerArguments } from '../find-server.js';
 import { isForLoader, loadOptions } from '../load/options.js';
@@ -61,11 +62,7 @@ export function importCommands(program: Argv): Argv {
           // Without this, yargs drops a lone dash.
           .nargs('file', 1)
           .options(loadOptions)
-          .option('replace', {
-            type: 'boolean',
-            default: false,
-            describe: 'Replace existing keys instead of leaving them as they are',
-          })
+          .option('replace', flag('Replace existing keys instead of leaving them as they are'))
           .options({
             check: { type: 'boolean', describe: 'Only list what would not come from a server' },
             follow: { type: 'boolean', describe: 'Also copy later writes, until `holt cutover`' },
@@ -99,11 +96,7 @@ export function importCommands(program: Argv): Argv {
             'timeout',
             secondsOption(10, 'How long to wait for a small lag, and again for the last writes'),
           )
-          .option('yes', {
-            type: 'boolean',
-            default: false,
-            describe: 'Go on even if some databases or indexes are not imported',
-          })
+          .option('yes', flag('Go on even if some databases or indexes are not imported'))
           .options({ ...skipOption, ...importOptions }),
       (args) => runCutover(findHolt(args, args.to)),
     )
@@ -123,11 +116,7 @@ export function importCommands(program: Argv): Argv {
               describe: 'The same as --connect: a base port of Holt, as the Redis reaches it',
             },
             timeout: secondsOption(30, 'How long to wait without progress'),
-            yes: {
-              type: 'boolean',
-              default: false,
-              describe: 'Also erase data of the Redis that may never have been imported',
-            },
+            yes: flag('Also erase data of the Redis that may never have been imported'),
             ...skipOption,
             ...holtOptions,
             ...sourceAccessOptions,
@@ -146,11 +135,10 @@ export function importCommands(program: Argv): Argv {
       (command) =>
         command
           .positional('source', { type: 'string', demandOption: true, describe: sourceUrl })
-          .option('repair', {
-            type: 'boolean',
-            default: false,
-            describe: 'Make Holt equal to the source. This overwrites and deletes keys in Holt',
-          })
+          .option(
+            'repair',
+            flag('Make Holt equal to the source. This overwrites and deletes keys in Holt'),
+          )
           .options({ exclude: excludeOption, ...importOptions }),
       (args) => runCompare(findHolt(args, args.to, args.repair ? 'overwrites' : 'reads')),
     );

@@ -1,14 +1,12 @@
 // The keys that `--exclude` leaves out of an import or a comparison.
 
 import { matchesGlob } from '../../../sqlite-sm/internal.js';
+import { repeatable } from '../arguments.js';
 
 /** For yargs. */
-export const excludeOption = {
-  type: 'string',
-  array: true,
-  nargs: 1,
-  describe: 'Leave out the keys that match a pattern, as in KEYS. May be given several times',
-} as const;
+export const excludeOption = repeatable(
+  'Leave out the keys that match a pattern, as in KEYS. May be given several times',
+);
 
 export const excludeHint = '--exclude PATTERN leaves keys out';
 

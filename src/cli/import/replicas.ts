@@ -2,18 +2,15 @@
 
 import { DirectoryError } from '../../disk/index.js';
 import { type Address, addressText, parseAddress } from '../../options/index.js';
-import type { ArgumentsOf } from '../arguments.js';
+import { type ArgumentsOf, repeatable } from '../arguments.js';
 import type { Endpoint } from './endpoint.js';
 import type { Source } from './source.js';
 
 /** For yargs. */
 export const skipOption = {
-  'skip-replica': {
-    type: 'string',
-    array: true,
-    nargs: 1,
-    describe: "host:port of a Redis replica to leave as it is, as in its master's INFO. Repeatable",
-  },
+  'skip-replica': repeatable(
+    "host:port of a Redis replica to leave as it is, as in its master's INFO. Repeatable",
+  ),
 } as const;
 
 export type SkipArguments = ArgumentsOf<typeof skipOption>;

@@ -1,11 +1,9 @@
 // The options of `holt import` for CSV and JSON, and how such a file is told from an RDB file.
 
 import fs from 'node:fs';
-import type { ArgumentsOf } from '../arguments.js';
+import { type ArgumentsOf, repeatable } from '../arguments.js';
 import type { ServerArguments } from '../find-server.js';
 import { textAt } from '../import/import-file.js';
-
-const repeatable = { type: 'string', array: true, nargs: 1 } as const;
 
 /** For yargs. None has a default value, because any of them selects the loader. */
 export const loadOptions = {
@@ -28,8 +26,8 @@ export const loadOptions = {
   'header-line': { type: 'number', describe: 'CSV: the line with the names of the columns' },
   columns: { type: 'string', describe: 'CSV: names to use if there is no header, as in id,title' },
   decimal: { choices: ['point', 'comma'], describe: 'CSV: the decimal mark of numbers' },
-  text: { ...repeatable, describe: 'CSV: a column that stays text, even with numbers. Repeatable' },
-  null: { ...repeatable, describe: 'CSV: a text that means no value, such as N/A. Repeatable' },
+  text: repeatable('CSV: a column that stays text, even with numbers. Repeatable'),
+  null: repeatable('CSV: a text that means no value, such as N/A. Repeatable'),
   unquoted: { type: 'boolean', describe: 'CSV: quotation marks are ordinary characters' },
 } as const;
 

@@ -1,9 +1,8 @@
 // The options of `holt cluster scale`.
 
 import type { InferredOptionTypes } from 'yargs';
+import { flag } from '../arguments.js';
 import { secondsOption } from '../seconds-option.js';
-
-const flag = (describe: string) => ({ type: 'boolean', default: false, describe }) as const;
 
 export const scaleOptions = {
   groups: {

@@ -1,6 +1,6 @@
 // The command line of `holt undo`. The rest of this folder is loaded only when the command runs.
 
-import type { ArgumentsOf } from '../arguments.js';
+import { type ArgumentsOf, repeatable } from '../arguments.js';
 import { decryptionOptions } from '../buckets.js';
 import { connectOptions } from '../find-server.js';
 import { untilOption } from '../history/index.js';
@@ -13,12 +13,9 @@ export const undoOptions = {
     array: true,
     describe: 'Take the past from an archive, a backup, or the directories of stopped servers',
   },
-  match: {
-    type: 'string',
-    array: true,
-    nargs: 1,
-    describe: 'Only keys, indexes and libraries whose names match a pattern. May be repeated',
-  },
+  match: repeatable(
+    'Only keys, indexes and libraries whose names match a pattern. May be repeated',
+  ),
   database: {
     type: 'number',
     array: true,
