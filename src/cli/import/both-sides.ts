@@ -7,7 +7,7 @@ import { Progress } from '../progress.js';
 import { withReplica } from '../snapshot.js';
 import { Endpoint } from './endpoint.js';
 import { Source, type SourceArguments } from './source.js';
-import { partOfKeys } from './target.js';
+import { checkBasePort } from './target.js';
 
 export interface SideArguments extends AccessArguments, SourceArguments {
   /** `host:port` where plain clients reach a server. */
@@ -45,12 +45,9 @@ export async function withBothSides<Result>(
     }
     const keyCount = [...counts.values()].reduce((sum, count) => sum + count, 0);
     return await withReplica({ ...args, connect: args.to }, async (client) => {
-      // With the two sides exchanged, a repair would overwrite the original.
-      const info = String(await client.command('INFO', 'server'));
-      if (!info.includes('holt_version:')) throw new DirectoryError(`${args.to} is not Holt`);
-      if (info.includes('redis_mode:cluster'))
-        throw new DirectoryError(`${args.to}: ${partOfKeys}`);
       const holt = new Endpoint(client, args.to);
+      // With the two sides exchanged, a repair would overwrite the original.
+      await checkBasePort(holt);
       const result = await use({ source, holt, databases, keyCount, progress });
       await source.checkUnchanged();
       return result;

@@ -164,7 +164,7 @@ export function foreignNote(key: Pick<Key, 'name' | 'db'>): string {
   );
 }
 
-export const partOfKeys = 'this port has only a part of the keys. Give the base port of a server';
+const partOfKeys = 'this port has only a part of the keys. Give the base port of a server';
 
 export async function checkBasePort(holt: Endpoint): Promise<void> {
   const info = await holt.info('server');
