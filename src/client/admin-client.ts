@@ -167,17 +167,12 @@ export class AdminClient {
 
   /**
    * For a command that is answered with bytes outside the protocol, until the connection ends. No
-   * other command may be under way, and only `send` may follow.
+   * other command may be under way, and only `write` may follow.
    */
   stream(...args: readonly string[]): AsyncIterable<Buffer> {
     const input = this.takeInput();
     this.write(args);
     return input;
-  }
-
-  /** After `stream`, for a command without a reply. */
-  send(...args: readonly string[]): void {
-    this.write(args);
   }
 
   /** For a caller that parses all further replies itself, and sends its commands with `write`. */

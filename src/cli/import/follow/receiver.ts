@@ -95,7 +95,7 @@ export class Receiver {
     const known = spool.replicationId;
     const request = known === undefined ? ['?', '-1'] : [known, String(spool.end + 1)];
     const input = new ByteInput(this.#heard(client.stream('PSYNC', ...request)));
-    client.send('REPLCONF', 'ACK', String(offsetToAcknowledge(0, false)));
+    client.write(['REPLCONF', 'ACK', String(offsetToAcknowledge(0, false))]);
     const line = await input.line();
     const [word, id = known!, offset] = line.split(' ');
     if (word === '+CONTINUE') spool.rename(id);
@@ -169,7 +169,7 @@ export class Receiver {
 
   #acknowledge(): void {
     const offset = offsetToAcknowledge(this.spool.end, this.#watch!.isShuttingDown);
-    this.#client!.send('REPLCONF', 'ACK', String(offset));
+    this.#client!.write(['REPLCONF', 'ACK', String(offset)]);
   }
 }
 
