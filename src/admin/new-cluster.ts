@@ -6,13 +6,8 @@
 
 import fs from 'node:fs';
 import { join } from 'node:path';
-import {
-  nodeChance,
-  nodeClock,
-  nodeFiles,
-  type Snapshot,
-  SnapshotStore,
-} from '../../raft/internal.js';
+import { promisify } from 'node:util';
+import { nodeChance, nodeClock, nodeFiles, SnapshotStore } from '../../raft/internal.js';
 import type { CopyProgress } from '../../sqlite-sm/internal.js';
 import { hostedReplica, type Identity, initialMembership } from '../datadir/index.js';
 import { copyFile } from '../disk/index.js';
@@ -29,7 +24,7 @@ export async function giveSnapshot(
   files: string,
   at: PastState,
   onCopied: CopyProgress,
-): Promise<Snapshot> {
+): Promise<void> {
   const { replicaId } = hostedReplica(identity, group);
   fs.mkdirSync(groupDirectory, { recursive: true });
   const store = SnapshotStore.open({
@@ -45,10 +40,5 @@ export async function giveSnapshot(
     await copyFile(join(files, name), join(temporary, name), onCopied);
   }
   const head = { ...at, membership: initialMembership(identity, group) };
-  return new Promise((resolve, reject) => {
-    store.publish(temporary, head, (error, snapshot) => {
-      if (snapshot === undefined) reject(error);
-      else resolve(snapshot);
-    });
-  });
+  await promisify(store.publish).call(store, temporary, head);
 }

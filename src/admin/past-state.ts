@@ -7,6 +7,7 @@
 
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { promisify } from 'node:util';
 import {
   type Files,
   type LogIndex,
@@ -300,18 +301,14 @@ export async function applyAll(
   }
 }
 
-function writeSnapshot(machine: SqliteStateMachine, target: string): Promise<PastState> {
-  return new Promise((resolve, reject) => {
-    machine.writeSnapshot(target, (error, written) => {
-      if (written === undefined) return reject(error);
-      // Without the checksums, because the files will be copied and read again.
-      const { index, term, stamp } = written;
-      const { ownedSlots: slots, incomingMoves: incoming, outgoingMoves: outgoing } = machine;
-      const { counter } = machine;
-      const moves = machine.hasMovedSlots && { moves: { incoming, outgoing, counter } };
-      resolve({ index, term, stamp, slots, ...moves });
-    });
-  });
+async function writeSnapshot(machine: SqliteStateMachine, target: string): Promise<PastState> {
+  const written = await promisify(machine.writeSnapshot).call(machine, target);
+  // Without the checksums, because the files will be copied and read again.
+  const { index, term, stamp } = written!;
+  const { ownedSlots: slots, incomingMoves: incoming, outgoingMoves: outgoing } = machine;
+  const { counter } = machine;
+  const moves = machine.hasMovedSlots && { moves: { incoming, outgoing, counter } };
+  return { index, term, stamp, slots, ...moves };
 }
 
 function tooFarBack(snapshots: readonly Snapshot[]): string {

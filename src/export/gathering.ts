@@ -1,6 +1,7 @@
 // Gets a snapshot of each group, for an export or a Redis replica.
 
 import { randomBytes } from 'node:crypto';
+import { promisify } from 'node:util';
 import { type Connection, sleep, type Timers } from '../../raft/internal.js';
 import { type RecordOptions, slotsIn } from '../../sqlite-sm/internal.js';
 import {
@@ -209,9 +210,5 @@ export function connectTo(
   group: number,
   replica: PlacedReplica,
 ): Promise<Connection> {
-  return new Promise((resolve, reject) =>
-    connect(group, replica, (error, connection) =>
-      connection ? resolve(connection) : reject(error),
-    ),
-  );
+  return promisify(connect)(group, replica) as Promise<Connection>;
 }

@@ -3,6 +3,7 @@
 //
 //   bind 10.0.0.1 127.0.0.1 -::1      `-`: the machine may lack this address
 
+import { promisify } from 'node:util';
 import type { Listener, Network } from '../../raft/internal.js';
 import { isLoopback, parseHost } from './host.js';
 
@@ -71,6 +72,7 @@ export function networkOn(
   network: Network,
   onSkipped: (host: string, reason: string) => void,
 ): Network {
+  const listenAt = promisify(network.listen).bind(network);
   return {
     get isEncrypted() {
       return network.isEncrypted === true;
@@ -78,13 +80,7 @@ export function networkOn(
     connect: (address, done) => network.connect(address, done),
     listen({ port }, onConnection, done) {
       listenOnEach<Listener>(addresses, {
-        listen: (host) =>
-          new Promise((resolve, reject) => {
-            network.listen({ host, port }, onConnection, (error, listener) => {
-              if (error !== undefined) reject(error);
-              else resolve(listener!);
-            });
-          }),
+        listen: (host) => listenAt({ host, port }, onConnection) as Promise<Listener>,
         close: (listener) => listener.close(),
         onSkipped,
       }).then(
