@@ -48,7 +48,8 @@ import { checkedRow } from './access.js';
 import { AccessChecks } from './access-checks.js';
 import { crossGroupSlot } from './base-port/cross-group/cross-group-commands.js';
 import type { BatchedReads } from './batched-reads.js';
-import { BlockedPops, mayFollowWrites } from './blocked/blocked-pops.js';
+import { mayFollowWrites, startBlocking } from './blocked/blocked-pops.js';
+import type { BlockedPopsOptions } from './blocked/key-queue.js';
 import { auditBulkCommand, auditBulkScript, isBulkCommand } from './bulk-audit.js';
 import {
   keyTooLong,
@@ -87,7 +88,7 @@ export class Dispatcher {
   readonly #parts: DispatchParts;
   readonly #policy: RoutingPolicy;
   readonly #outcomes: Outcomes;
-  readonly #pops: BlockedPops | undefined;
+  readonly #pops: BlockedPopsOptions | undefined;
   readonly #serverCommands: ServerCommandSteps;
   readonly #searches: SearchSteps;
   readonly #transactions: Transactions;
@@ -105,7 +106,7 @@ export class Dispatcher {
     this.#parts = { ...options, outcomes, access };
     this.#policy = policy;
     this.#outcomes = outcomes;
-    this.#pops = keys && new BlockedPops({ ...policy, keys, blocked, isPaused, timers });
+    this.#pops = keys && { ...policy, keys, blocked, isPaused, timers };
     this.#serverCommands = new ServerCommandSteps(this.#parts);
     this.#pausedScripts = new PausedScripts(this.#parts);
     this.#paced = new PacedWrites(this.#parts);
@@ -399,7 +400,7 @@ export class Dispatcher {
     this.#outcomes.timeLater(connection, pending, command);
     const awaited = this.#awaitedBy(command, args);
     if (awaited !== undefined)
-      return this.#pops!.start(connection, pending, command, args, awaited);
+      return startBlocking(this.#pops!, connection, pending, command, args, awaited);
     this.#outcomes.timeWait(connection, pending);
     if (!hasKeys && isBulkCommand(command.name)) {
       auditBulkCommand(this.#parts.context, connection.session, pending, args);

@@ -44,20 +44,17 @@ import {
 } from '../../../sqlite-sm/internal.js';
 import {
   encodedCommand,
-  type KeyWaiter,
   PendingCommand,
   PendingRead,
-  type ReplyTarget,
   slotsOf,
   unknownElsewhereReply,
 } from '../../link/index.js';
 import { withFewerKeys } from '../../transactions/index.js';
 import type { Connection } from '../connection/connection.js';
-import type { Session } from '../connection/session.js';
+import { againMs, BlockedCommand } from './blocked-command.js';
 import { BlockedRead, isNullArray } from './blocked-reads.js';
 import type { BlockedPopsOptions, PopWait } from './key-queue.js';
 import { type Found, KeySearch } from './key-search.js';
-import { againMs, LeaderWait } from './leader-wait.js';
 
 const existsName = Buffer.from('exists');
 /** The leader may log a delegated command many times. */
@@ -75,162 +72,116 @@ export function mayFollowWrites({ isWrite }: Command, { stream }: Awaited): bool
   return isWrite && stream !== undefined;
 }
 
-export class BlockedPops {
-  readonly #options: BlockedPopsOptions;
-
-  constructor(options: BlockedPopsOptions) {
-    this.#options = options;
-  }
-
-  /** `pending` is the client's: its connection does nothing else until that is answered. */
-  start(
-    connection: Connection,
-    pending: PendingCommand,
-    command: Command,
-    args: readonly Buffer[],
-    awaited: Awaited,
-  ): void {
-    const { blocked, keys } = this.#options;
-    const { names, type, timeoutMs, stream } = awaited;
-    const { database } = pending;
-    const record = Buffer.allocUnsafeSlow(commandByteLength(args));
-    encodeCommand(record, 0, command.isWrite ? writeKind : readKind, database, args);
-    if (!command.isWrite) {
-      const read = new BlockedRead(this.#options, connection, pending, command, awaited, record);
-      return read.start();
-    }
-    // Members that do not know the command cannot be added while it waits.
-    const version = versionOfCommand(command, 0, args);
-    this.#options.replica?.useVersion(version);
-    // Views of what arrived would keep all that came with them.
-    const copies = names.map((name) => Buffer.from(name));
-    const keysOfPop = { names: copies, isChoice: stream === undefined && copies.length > 1 };
-    const pop = new BlockedPop(this.#options, connection, pending, command, record, keysOfPop);
-    pop.applyVersion = version;
-    blocked.block(connection, pending, {
-      timeoutMs,
-      record,
-      keys: { database, names: copies, areNeeded: stream !== undefined },
-      reply: () => nullArrayReply,
-      isNew: () => stream !== undefined && !pop.hasLooked,
-      isBusy: () => pop.isInLog,
-      recall: () => pop.recall(),
-      onTimeout: () => pop.confirm(),
-      onEnd: () => pop.leave(),
-    });
-    const wait: PopWait = {
-      database,
-      names: copies,
-      type,
-      record,
-      ...(stream && { stream }),
-      attempts: { isInLog: () => pop.isInLog, append: () => pop.takeBehindWrite() },
-      delegate: (isOfGroup) => pop.delegate(isOfGroup),
-    };
-    pop.isFirstAttemptDue = stream !== undefined;
-    pop.waiter = keys.join(wait, () => pop.onCall());
-  }
+/** `pending` is the client's: its connection does nothing else until that is answered. */
+export function startBlocking(
+  options: BlockedPopsOptions,
+  connection: Connection,
+  pending: PendingCommand,
+  command: Command,
+  args: readonly Buffer[],
+  awaited: Awaited,
+): void {
+  const record = Buffer.allocUnsafeSlow(commandByteLength(args));
+  encodeCommand(record, 0, command.isWrite ? writeKind : readKind, pending.database, args);
+  const Blocked = command.isWrite ? BlockedPop : BlockedRead;
+  new Blocked(options, connection, pending, command, record).start(awaited, args);
 }
 
-/** Stands for the client where its command is answered that is in the log. */
-class BlockedPop implements ReplyTarget {
-  readonly #options: BlockedPopsOptions;
-  readonly #client: Connection;
-  readonly #pending: PendingCommand;
-  readonly #command: Command;
-  readonly #record: Buffer;
-  readonly #leader: LeaderWait;
-  readonly #names: readonly Buffer[];
+class BlockedPop extends BlockedCommand {
+  #names: readonly Buffer[] = [];
   /** The keys, if there are several and it takes from one of them. */
-  readonly #choices: readonly Buffer[] | undefined;
+  #choices: readonly Buffer[] | undefined;
   /** The place of the key, when the command in the log has only one of `#choices`. */
   #place: number | undefined;
-  waiter: KeyWaiter | undefined;
   /** Of the command with its options. */
-  applyVersion = 1;
+  #applyVersion = 1;
   /** Its command is in the log or delegated, or the search for its key is under way. */
-  isInLog = false;
+  #isInLog = false;
   #isDelegated = false;
   /** It was called while it was delegated. */
   #isTakeDue = false;
   /** The command in the log follows a write, and no call. That write may store another type. */
   #isGuess = false;
-  hasLooked = false;
   /**
    * The first attempt may find elements or an error, so a timeout has to wait for it. A pop learns
    * that from the leader's call, which it also gets when a key has the wrong type from the start.
    */
-  isFirstAttemptDue = false;
+  #isFirstAttemptDue = false;
   /** The reply to the command in the log, until `flush`. */
   #reply: Reply | undefined;
   /** The reply to the read at the end, until `flush`. */
   #found: Reply | undefined;
-  #hasLeft = false;
-  isDirty = false;
 
-  constructor(
-    options: BlockedPopsOptions,
-    client: Connection,
-    pending: PendingCommand,
-    command: Command,
-    record: Buffer,
-    { names, isChoice }: { readonly names: readonly Buffer[]; readonly isChoice: boolean },
-  ) {
-    this.#names = names;
-    this.#choices = isChoice ? names : undefined;
-    this.#options = options;
-    this.#client = client;
-    this.#pending = pending;
-    this.#command = command;
-    this.#record = record;
-    this.#leader = new LeaderWait(options, client, pending);
+  start({ names, type, timeoutMs, stream }: Awaited, args: readonly Buffer[]): void {
+    const { options, pending, record } = this;
+    const { database } = pending;
+    // Members that do not know the command cannot be added while it waits.
+    this.#applyVersion = versionOfCommand(this.command, 0, args);
+    options.replica?.useVersion(this.#applyVersion);
+    // Views of what arrived would keep all that came with them.
+    this.#names = names.map((name) => Buffer.from(name));
+    if (stream === undefined && names.length > 1) this.#choices = this.#names;
+    options.blocked.block(this.client, pending, {
+      timeoutMs,
+      record,
+      keys: { database, names: this.#names, areNeeded: stream !== undefined },
+      reply: () => nullArrayReply,
+      isNew: () => stream !== undefined && !this.hasLooked,
+      isBusy: () => this.#isInLog,
+      recall: () => this.#recall(),
+      onTimeout: () => this.#confirm(),
+      onEnd: () => this.#leave(),
+    });
+    const wait: PopWait = {
+      database,
+      names: this.#names,
+      type,
+      record,
+      ...(stream && { stream }),
+      attempts: { isInLog: () => this.#isInLog, append: () => this.#takeBehindWrite() },
+      delegate: (isOfGroup) => this.#delegate(isOfGroup),
+    };
+    this.#isFirstAttemptDue = stream !== undefined;
+    this.waiter = options.keys.join(wait, () => this.#onCall());
   }
 
-  get session(): Session {
-    return this.#client.session;
-  }
-
-  get isClosed(): boolean {
-    return this.#client.isClosed;
-  }
-
-  onCall(): void {
-    if (!this.hasLooked) this.isFirstAttemptDue = true;
+  #onCall(): void {
+    if (!this.hasLooked) this.#isFirstAttemptDue = true;
     this.#isGuess = false;
-    this.take();
+    this.#take();
   }
 
   /** At a replica port. Returns whether the command is in the log. */
-  takeBehindWrite(): boolean {
-    const { isPaused, router, replica } = this.#options;
+  #takeBehindWrite(): boolean {
+    const { isPaused, router, replica } = this.options;
     // A second attempt could take a second element.
-    if (this.isInLog) return this.#reply === undefined;
-    if (this.#hasLeft || this.#leader.isOver || isPaused()) return false;
-    const { slot, database } = this.#pending;
+    if (this.#isInLog) return this.#reply === undefined;
+    if (this.hasLeft || this.isOver || isPaused()) return false;
+    const { slot, database } = this.pending;
     if (router.routeOfSlot(slot, false, this.session).kind !== 'here') return false;
-    const { args } = decodeCommand(this.#record, 0);
-    if (replica!.refusalOf(this.#command, database, args) !== undefined) return false;
-    this.#isGuess = !this.isFirstAttemptDue;
-    this.#append(new PendingCommand(this, database, slot), this.#record);
+    const { args } = decodeCommand(this.record, 0);
+    if (replica!.refusalOf(this.command, database, args) !== undefined) return false;
+    this.#isGuess = !this.#isFirstAttemptDue;
+    this.#append(new PendingCommand(this, database, slot), this.record);
     return true;
   }
 
   /** As in `PopWait`. A first attempt has to follow the client's writes, so the proxy makes it. */
-  delegate(isOfGroup: (slot: number) => boolean): PendingCommand | undefined {
-    if (!this.#isIdle || this.#record.length > delegatedBytesMax) return undefined;
-    if (!slotsOf(decodeCommand(this.#record, 0)).every(isOfGroup)) return undefined;
-    if (this.#options.isPaused()) return void this.#delegateAfterPause();
-    this.isInLog = true;
+  #delegate(isOfGroup: (slot: number) => boolean): PendingCommand | undefined {
+    if (!this.#isIdle || this.record.length > delegatedBytesMax) return undefined;
+    if (!slotsOf(decodeCommand(this.record, 0)).every(isOfGroup)) return undefined;
+    if (this.options.isPaused()) return void this.#delegateAfterPause();
+    this.#isInLog = true;
     this.#isDelegated = true;
-    return this.#prepare(new PendingCommand(this, this.#pending.database, this.#pending.slot));
+    return this.#prepare(new PendingCommand(this, this.pending.database, this.pending.slot));
   }
 
   get #isIdle(): boolean {
-    return !(this.#hasLeft || this.isInLog || this.isFirstAttemptDue || this.#leader.isOver);
+    return !(this.hasLeft || this.#isInLog || this.#isFirstAttemptDue || this.isOver);
   }
 
   #delegateAfterPause(): void {
-    const { isPaused, timers } = this.#options;
+    const { isPaused, timers } = this.options;
     timers.after(againMs, () => {
       if (!this.#isIdle) return;
       if (isPaused()) this.#delegateAfterPause();
@@ -238,7 +189,7 @@ class BlockedPop implements ReplyTarget {
     });
   }
 
-  recall(): void {
+  #recall(): void {
     if (this.#isDelegated) this.waiter?.recall?.();
   }
 
@@ -246,42 +197,42 @@ class BlockedPop implements ReplyTarget {
   #onRecalled(): void {
     const isTakeDue = this.#isTakeDue;
     this.#isTakeDue = false;
-    const { isOver } = this.#leader;
-    if (!isOver && this.#options.blocked.endIfOver(this.#client)) return;
-    if (isTakeDue) this.take();
-    else if (isOver) this.confirm();
+    const { isOver } = this;
+    if (!isOver && this.options.blocked.endIfOver(this.client)) return;
+    if (isTakeDue) this.#take();
+    else if (isOver) this.#confirm();
     else this.waiter?.waitOn();
   }
 
   /** There may be an element for the client. */
-  take(): void {
-    const { isPaused, timers } = this.#options;
+  #take(): void {
+    const { isPaused, timers } = this.options;
     this.#isTakeDue = this.#isDelegated;
-    if (this.#hasLeft || this.isInLog) return this.recall();
+    if (this.hasLeft || this.#isInLog) return this.#recall();
     // The client keeps its place.
     if (isPaused()) {
-      timers.after(againMs, () => this.take());
+      timers.after(againMs, () => this.#take());
       return;
     }
-    if (this.#leader.route(false, () => this.take()) === undefined) return;
+    if (this.route(false, () => this.#take()) === undefined) return;
     if (this.#isDivided()) return this.#search(0);
-    const { slot, database } = this.#pending;
+    const { slot, database } = this.pending;
     const Attempt = this.#choices === undefined ? PendingCommand : PopOfKeys;
-    this.#append(new Attempt(this, database, slot), this.#record);
+    this.#append(new Attempt(this, database, slot), this.record);
   }
 
   #prepare(attempt: PendingCommand): PendingCommand {
     attempt.isWrite = true;
-    attempt.command = this.#command;
-    attempt.statistics = this.#pending.statistics;
+    attempt.command = this.command;
+    attempt.statistics = this.pending.statistics;
     return attempt;
   }
 
   #append(attempt: PendingCommand, record: Buffer): void {
-    this.isInLog = true;
-    this.#options.log.appendRecord(this.#prepare(attempt), {
+    this.#isInLog = true;
+    this.options.log.appendRecord(this.#prepare(attempt), {
       byteLength: record.length,
-      applyVersion: this.applyVersion,
+      applyVersion: this.#applyVersion,
       write: (target, offset) => target.set(record, offset),
     });
   }
@@ -289,37 +240,37 @@ class BlockedPop implements ReplyTarget {
   /** Whether it is a pop whose keys cannot all go to the group of its slot. */
   #isDivided(): boolean {
     if (this.#choices === undefined) return false;
-    const { slot, database } = this.#pending;
+    const { slot, database } = this.pending;
     if (this.#choices.every((name) => slotOf(database, name) === slot)) return false;
-    const route = this.#options.router.route(this.#choices, false, this.session);
+    const route = this.options.router.route(this.#choices, false, this.session);
     const isOfFirst = route.kind === 'here' && route.slot === slotOf(database, this.#choices[0]!);
     return !isOfFirst || route.slot !== slot;
   }
 
   #search(from: number): void {
-    const { groups } = this.#options;
-    const { database } = this.#pending;
+    const { groups } = this.options;
+    const { database } = this.pending;
     const names = this.#choices!;
     if (groups?.wouldOvertake(this.session, slotOf(database, names[0]!), false) === true) {
       return this.#takeLater();
     }
-    this.isInLog = true;
-    new KeySearch(this.#options, this.#pending, names).start(from, (found) => this.#onKey(found));
+    this.#isInLog = true;
+    new KeySearch(this.options, this.pending, names).start(from, (found) => this.#onKey(found));
   }
 
   #onKey(found: Found): void {
-    const { router, log, isPaused } = this.#options;
-    this.isInLog = false;
-    if (this.#hasLeft || found === 'none') return this.#onReply(nullArrayReply);
+    const { router, log, isPaused } = this.options;
+    this.#isInLog = false;
+    if (this.hasLeft || found === 'none') return this.#onReply(nullArrayReply);
     if (found === 'notServed') return this.#takeLater();
     if (typeof found !== 'number') return this.#onReply(found);
-    if (isPaused()) return this.take();
-    const { database } = this.#pending;
+    if (isPaused()) return this.#take();
+    const { database } = this.pending;
     const slot = slotOf(database, this.#choices![found]!);
     if (router.routeOfSlot(slot, false, this.session).kind !== 'here') return this.#takeLater();
-    const isKnown = log.hasVersion(this.applyVersion, slot);
+    const isKnown = log.hasVersion(this.#applyVersion, slot);
     if (!isKnown) return this.#onReply(unknownElsewhereReply);
-    const args = withFewerKeys(this.#command, decodeCommand(this.#record, 0).args)([found]);
+    const args = withFewerKeys(this.command, decodeCommand(this.record, 0).args)([found]);
     const record = encodedCommand(writeKind, database, args);
     this.#place = found;
     this.#append(new PendingCommand(this, database, slot), record);
@@ -327,20 +278,20 @@ class BlockedPop implements ReplyTarget {
 
   /** Nothing was taken, and it is not known whether there is something. */
   #takeLater(): void {
-    const isUnblocked = !this.#leader.isOver && this.#options.blocked.endIfOver(this.#client);
-    if (!isUnblocked) this.#leader.later(() => this.take());
+    const isUnblocked = !this.isOver && this.options.blocked.endIfOver(this.client);
+    if (!isUnblocked) this.later(() => this.#take());
   }
 
   /** The client's time is up. */
-  confirm(): void {
-    this.#leader.isOver = true;
-    if (this.#hasLeft || this.isInLog) return this.recall();
-    if (this.isFirstAttemptDue) return this.take();
-    if (this.#leader.route(false, () => this.confirm()) === undefined) return;
+  #confirm(): void {
+    this.isOver = true;
+    if (this.hasLeft || this.#isInLog) return this.#recall();
+    if (this.#isFirstAttemptDue) return this.#take();
+    if (this.route(false, () => this.#confirm()) === undefined) return;
     if (this.#isDivided()) return this.#search(0);
-    const { slot, database } = this.#pending;
+    const { slot, database } = this.pending;
     const args = [existsName, ...this.#names];
-    this.#options.log.requestRead(new PendingRead(this, database, slot, args));
+    this.options.log.requestRead(new PendingRead(this, database, slot, args));
   }
 
   settle(attempt: PendingCommand, reply: Reply): void {
@@ -351,8 +302,8 @@ class BlockedPop implements ReplyTarget {
     }
     this.#reply = reply;
     // Key events come at once, and have to wait until the client has this reply.
-    if (this.#hasLeft || reply === dividedReply) return;
-    if (!this.#isNothing(reply)) this.#client.expectReply();
+    if (this.hasLeft || reply === dividedReply) return;
+    if (!this.#isNothing(reply)) this.client.expectReply();
   }
 
   /** Only now: while entries are applied nothing may come into the log. */
@@ -364,12 +315,12 @@ class BlockedPop implements ReplyTarget {
     const reply = this.#reply;
     if (reply === undefined) return;
     this.#reply = undefined;
-    this.isInLog = false;
+    this.#isInLog = false;
     const place = this.#place;
     this.#place = undefined;
     const wasDelegated = this.#isDelegated;
     this.#isDelegated = false;
-    if (this.#hasLeft) this.#onReply(reply);
+    if (this.hasLeft) this.#onReply(reply);
     else if (wasDelegated && isNullArray(reply)) this.#onRecalled();
     else if (reply === dividedReply) this.#search(0);
     else if (place !== undefined && this.#isNothing(reply)) this.#search(place + 1);
@@ -380,35 +331,32 @@ class BlockedPop implements ReplyTarget {
     const isNothing = this.#isNothing(reply);
     this.hasLooked ||= !this.#isGuess;
     this.#isGuess = false;
-    this.isFirstAttemptDue = false;
-    const { blocked } = this.#options;
-    if (this.#hasLeft) this.waiter?.leave();
-    else if (!isNothing) blocked.end(this.#client, reply);
-    else if (!blocked.endIfOver(this.#client)) this.waiter?.waitOn();
+    this.#isFirstAttemptDue = false;
+    const { blocked } = this.options;
+    if (this.hasLeft) this.waiter?.leave();
+    else if (!isNothing) blocked.end(this.client, reply);
+    else if (!blocked.endIfOver(this.client)) this.waiter?.waitOn();
   }
 
   /** How many of the keys exist, or an error. */
   #onFound(found: Reply): void {
     // The command in the log will tell.
-    if (this.#hasLeft || this.isInLog) return;
-    const { blocked } = this.#options;
-    if (isErrorReply(found)) blocked.end(this.#client, found);
-    else if (found === 0) blocked.endIfOver(this.#client);
-    else this.take();
+    if (this.hasLeft || this.#isInLog) return;
+    const { blocked } = this.options;
+    if (isErrorReply(found)) blocked.end(this.client, found);
+    else if (found === 0) blocked.endIfOver(this.client);
+    else this.#take();
   }
 
   /** As in Redis, a key that changed its type during the wait does not end it with an error. */
   #isNothing(reply: Reply): boolean {
     if (!isErrorReply(reply)) return isNullArray(reply);
-    const isUncalled = this.#isGuess || (this.#leader.isOver && !this.isFirstAttemptDue);
+    const isUncalled = this.#isGuess || (this.isOver && !this.#isFirstAttemptDue);
     return isUncalled && reply.text === errors.wrongType.text;
   }
 
-  /** The client is answered, or has gone. */
-  leave(): void {
-    this.#hasLeft = true;
-    if (!this.isInLog || this.#isDelegated) this.waiter?.leave();
+  #leave(): void {
+    this.hasLeft = true;
+    if (!this.#isInLog || this.#isDelegated) this.waiter?.leave();
   }
-
-  destroy(): void {}
 }

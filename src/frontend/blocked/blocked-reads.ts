@@ -8,85 +8,40 @@
 
 import { Buffer } from 'node:buffer';
 import { errors, isErrorReply, nullArrayReply, type Reply } from '../../../resp/internal.js';
-import { type Awaited, type Command, decodeCommand } from '../../../sqlite-sm/internal.js';
-import {
-  type KeyWaiter,
-  type PendingCommand,
-  PendingRead,
-  type ReplyTarget,
-} from '../../link/index.js';
-import type { Connection } from '../connection/connection.js';
-import type { Session } from '../connection/session.js';
-import type { BlockedPopsOptions } from './key-queue.js';
-import { LeaderWait } from './leader-wait.js';
+import { type Awaited, decodeCommand } from '../../../sqlite-sm/internal.js';
+import { type PendingCommand, PendingRead } from '../../link/index.js';
+import { BlockedCommand } from './blocked-command.js';
 
 const infoArgs = ['xinfo', 'stream'].map((word) => Buffer.from(word));
 const firstId = Buffer.from('0-0');
 
-/** Stands for the client where its reads are answered. */
-export class BlockedRead implements ReplyTarget {
-  readonly #options: BlockedPopsOptions;
-  readonly #client: Connection;
-  readonly #pending: PendingCommand;
-  readonly #command: Command;
-  readonly #awaited: Awaited;
-  readonly #record: Buffer;
-  readonly #args: Buffer[];
-  readonly #leader: LeaderWait;
+export class BlockedRead extends BlockedCommand {
+  readonly #args = [...decodeCommand(this.record, 0).args];
   /** Reads of the newest ids, with the positions of the arguments that they replace. */
   readonly #newest = new Map<PendingRead, number>();
-  #waiter: KeyWaiter | undefined;
+  #awaited!: Awaited;
   /** As in `PendingRead`. */
   #isSlotOpen = false;
   #isReading = false;
-  #hasLooked = false;
-  #hasLeft = false;
   #replies: { readonly attempt: PendingCommand; readonly reply: Reply }[] = [];
-  isDirty = false;
 
-  /** `record`: the command, as an entry would hold it. */
-  constructor(
-    options: BlockedPopsOptions,
-    client: Connection,
-    pending: PendingCommand,
-    command: Command,
-    awaited: Awaited,
-    record: Buffer,
-  ) {
-    this.#options = options;
-    this.#client = client;
-    this.#pending = pending;
-    this.#command = command;
+  start(awaited: Awaited): void {
+    const { names, timeoutMs } = awaited;
     this.#awaited = awaited;
-    this.#record = record;
-    this.#leader = new LeaderWait(options, client, pending);
-    this.#args = [...decodeCommand(record, 0).args];
-  }
-
-  get session(): Session {
-    return this.#client.session;
-  }
-
-  get isClosed(): boolean {
-    return this.#client.isClosed;
-  }
-
-  start(): void {
-    const { names, timeoutMs } = this.#awaited;
-    this.#options.blocked.block(this.#client, this.#pending, {
+    this.options.blocked.block(this.client, this.pending, {
       timeoutMs,
-      record: this.#record,
-      keys: { database: this.#pending.database, names, areNeeded: false },
+      record: this.record,
+      keys: { database: this.pending.database, names, areNeeded: false },
       reply: () => nullArrayReply,
-      isNew: () => !this.#hasLooked,
+      isNew: () => !this.hasLooked,
       isBusy: () => this.#isReading,
       onTimeout: () => {
-        this.#leader.isOver = true;
+        this.isOver = true;
         this.#read();
       },
       onEnd: () => {
-        this.#hasLeft = true;
-        this.#waiter?.leave();
+        this.hasLeft = true;
+        this.waiter?.leave();
       },
     });
     this.#readNewest();
@@ -94,7 +49,7 @@ export class BlockedRead implements ReplyTarget {
 
   /** The entry for which `$` stands is decided now. */
   #readNewest(): void {
-    if (this.#hasLeft) return;
+    if (this.hasLeft) return;
     const { newestAt = [] } = this.#awaited.stream ?? {};
     if (newestAt.length === 0) return this.#join();
     if (!this.#isServed(() => this.#readNewest())) return;
@@ -103,31 +58,31 @@ export class BlockedRead implements ReplyTarget {
       const attempt = this.#attempt([...infoArgs, this.#args[at - names.length] as Buffer]);
       this.#newest.set(attempt, at);
     }
-    for (const attempt of [...this.#newest.keys()]) this.#options.log.requestRead(attempt);
+    for (const attempt of [...this.#newest.keys()]) this.options.log.requestRead(attempt);
   }
 
   #join(): void {
     const { names, type, stream } = this.#awaited;
-    const { database } = this.#pending;
+    const { database } = this.pending;
     const copies = names.map((name) => Buffer.from(name));
-    const wait = { database, names: copies, type, record: this.#record };
-    const { keys } = this.#options;
-    this.#waiter = keys.join({ ...wait, ...(stream && { stream }) }, () => this.#read());
+    const wait = { database, names: copies, type, record: this.record };
+    const { keys } = this.options;
+    this.waiter = keys.join({ ...wait, ...(stream && { stream }) }, () => this.#read());
   }
 
   #read(): void {
-    if (this.#hasLeft || this.#isReading || this.#newest.size > 0) return;
+    if (this.hasLeft || this.#isReading || this.#newest.size > 0) return;
     if (!this.#isServed(() => this.#read())) return;
     const attempt = this.#attempt(this.#args);
-    attempt.command = this.#command;
-    attempt.statistics = this.#pending.statistics;
-    attempt.tracked = this.#pending.tracked;
+    attempt.command = this.command;
+    attempt.statistics = this.pending.statistics;
+    attempt.tracked = this.pending.tracked;
     this.#isReading = true;
-    this.#options.log.requestRead(attempt);
+    this.options.log.requestRead(attempt);
   }
 
   #attempt(args: readonly Buffer[]): PendingRead {
-    const { database, slot } = this.#pending;
+    const { database, slot } = this.pending;
     const attempt = new PendingRead(this, database, slot, args);
     attempt.isSlotOpen = this.#isSlotOpen;
     return attempt;
@@ -135,7 +90,7 @@ export class BlockedRead implements ReplyTarget {
 
   /** Calls `again` when this server may answer later. */
   #isServed(again: () => void): boolean {
-    const route = this.#leader.route(true, again);
+    const route = this.route(true, again);
     this.#isSlotOpen = route?.isSlotOpen === true;
     return route !== undefined;
   }
@@ -145,7 +100,7 @@ export class BlockedRead implements ReplyTarget {
     this.#replies.push({ attempt, reply });
     // An invalidation has to follow the entries that it is about.
     const isFound = !isNullArray(reply) && !isErrorReply(reply);
-    if (attempt.tracked !== undefined && isFound && !this.#hasLeft) this.#client.expectReply();
+    if (attempt.tracked !== undefined && isFound && !this.hasLeft) this.client.expectReply();
   }
 
   flush(): void {
@@ -161,26 +116,26 @@ export class BlockedRead implements ReplyTarget {
 
   #onNewest(attempt: PendingRead, at: number, reply: Reply): void {
     this.#newest.delete(attempt);
-    if (this.#hasLeft) return;
+    if (this.hasLeft) return;
     const isError = isErrorReply(reply);
     if (isError && reply.text !== errors.noSuchKey.text) {
-      return this.#options.blocked.end(this.#client, reply);
+      return this.options.blocked.end(this.client, reply);
     }
     this.#args[at] = isError ? firstId : newestIdIn(reply);
     if (this.#newest.size > 0) return;
-    if (this.#leader.isOver) this.#read();
+    if (this.isOver) this.#read();
     else this.#join();
   }
 
   #onRead(reply: Reply): void {
     this.#isReading = false;
-    const isFirst = !this.#hasLooked;
-    this.#hasLooked = true;
-    if (this.#hasLeft) return;
-    const { blocked } = this.#options;
+    const isFirst = !this.hasLooked;
+    this.hasLooked = true;
+    if (this.hasLeft) return;
+    const { blocked } = this.options;
     const isNothing = isNullArray(reply) || (!isFirst && this.#isReplaced(reply));
-    if (!isNothing) blocked.end(this.#client, reply);
-    else if (!blocked.endIfOver(this.#client)) this.#waiter?.waitOn();
+    if (!isNothing) blocked.end(this.client, reply);
+    else if (!blocked.endIfOver(this.client)) this.waiter?.waitOn();
   }
 
   /**
@@ -189,11 +144,9 @@ export class BlockedRead implements ReplyTarget {
    * tells the client.
    */
   #isReplaced(reply: Reply): boolean {
-    const isAlone = this.#awaited.names.length === 1 || this.#leader.isOver;
+    const isAlone = this.#awaited.names.length === 1 || this.isOver;
     return isAlone && isErrorReply(reply) && reply.text === errors.wrongType.text;
   }
-
-  destroy(): void {}
 }
 
 export function isNullArray(reply: Reply): boolean {

@@ -5,7 +5,7 @@ import type { Socket } from 'node:net';
 import { errorReply, errors, nullArrayReply, type Reply } from '../../../../resp/index.js';
 import { type Awaited, findCommand } from '../../../../sqlite-sm/index.js';
 import { BlockedClients } from '../../../../src/frontend/blocked/blocked-clients.js';
-import { BlockedPops } from '../../../../src/frontend/blocked/blocked-pops.js';
+import { startBlocking } from '../../../../src/frontend/blocked/blocked-pops.js';
 import type { BlockedPopsOptions } from '../../../../src/frontend/blocked/key-queue.js';
 import {
   Connection,
@@ -26,7 +26,7 @@ class Pop {
 
   constructor(line: string) {
     const timers = this.#world.timersFor(() => true);
-    const pops = new BlockedPops({
+    const options = {
       log: {
         appendRecord: (attempt: PendingCommand) => this.attempts.push(attempt),
         requestRead: (read: PendingCommand) => this.reads.push(read),
@@ -41,7 +41,7 @@ class Pop {
       blocked: new BlockedClients(timers),
       isPaused: () => false,
       timers,
-    } as unknown as BlockedPopsOptions);
+    } as unknown as BlockedPopsOptions;
     const session = new Session({
       id: 1,
       address: '',
@@ -53,7 +53,14 @@ class Pop {
     const client = new Connection(this.#socket as unknown as Socket, session, owner);
     const args = line.split(' ').map((word) => Buffer.from(word));
     const command = findCommand(args[0]!)!;
-    pops.start(client, new PendingCommand(client), command, args, command.awaits!(args) as Awaited);
+    startBlocking(
+      options,
+      client,
+      new PendingCommand(client),
+      command,
+      args,
+      command.awaits!(args) as Awaited,
+    );
   }
 
   get heard(): string {

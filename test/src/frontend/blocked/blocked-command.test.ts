@@ -1,15 +1,22 @@
 import assert from 'node:assert/strict';
+import type { Command } from '../../../../sqlite-sm/index.js';
 import { BlockedClients } from '../../../../src/frontend/blocked/blocked-clients.js';
+import { againMs, BlockedCommand } from '../../../../src/frontend/blocked/blocked-command.js';
 import type { BlockedPopsOptions } from '../../../../src/frontend/blocked/key-queue.js';
-import { againMs, LeaderWait } from '../../../../src/frontend/blocked/leader-wait.js';
 import type { Connection } from '../../../../src/frontend/connection/connection.js';
 import type { PendingCommand } from '../../../../src/link/pending-command.js';
 import { SimWorld } from '../../../faults/sim-world.js';
 
+class Unanswered extends BlockedCommand {
+  settle(): void {}
+
+  flush(): void {}
+}
+
 describe('A blocked client whose slot is not served', () => {
   let world: SimWorld;
   let blocked: BlockedClients;
-  let wait: LeaderWait;
+  let wait: BlockedCommand;
   let tries: number;
 
   const take = (): void => {
@@ -22,7 +29,13 @@ describe('A blocked client whose slot is not served', () => {
     blocked = new BlockedClients(world.timersFor(() => true));
     const router = { routeOfSlot: () => ({ kind: 'noLeader' }) };
     const options = { blocked, router } as unknown as BlockedPopsOptions;
-    wait = new LeaderWait(options, {} as Connection, {} as PendingCommand);
+    wait = new Unanswered(
+      options,
+      {} as Connection,
+      {} as PendingCommand,
+      {} as Command,
+      Buffer.alloc(0),
+    );
     tries = 0;
     take();
   });
