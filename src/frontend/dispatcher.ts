@@ -114,7 +114,7 @@ export class Dispatcher {
       // Followers apply what another replica has taken.
       if (policy.replica?.isServing !== false) this.#monitors.show(database, 'lua', args);
     };
-    this.#monitors = new Monitors(options.nowMs, () => {
+    this.#monitors = new Monitors(options.nowMs, options.context.subscriptions.flushes, () => {
       scripts.onScriptCall = this.#monitors.isWatched ? showScriptCall : undefined;
     });
     this.#searches = new SearchSteps(this.#parts);

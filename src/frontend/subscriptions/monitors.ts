@@ -12,17 +12,18 @@ import { simpleString } from '../../../resp/internal.js';
 import { quoted } from '../../statistics/index.js';
 import type { Connection } from '../connection/connection.js';
 import { shownArguments } from '../redaction.js';
+import type { TurnEndFlush } from './turn-end-flush.js';
 
 export class Monitors {
   readonly #connections = new Set<Connection>();
   readonly #nowMs: () => number;
+  readonly #flushes: TurnEndFlush;
   readonly #onUse: () => void;
-  /** Lines that were added in this turn of the loop are sent at its end. */
-  #isFlushDue = false;
 
   /** `onUse`: `isWatched` may have changed. */
-  constructor(nowMs: () => number, onUse: () => void) {
+  constructor(nowMs: () => number, flushes: TurnEndFlush, onUse: () => void) {
     this.#nowMs = nowMs;
+    this.#flushes = flushes;
     this.#onUse = onUse;
   }
 
@@ -43,17 +44,14 @@ export class Monitors {
     const line = `${timeText(this.#nowMs())} [${database} ${address}] ${words}`;
     for (const connection of this.#connections) {
       // RESET ends it as well.
-      if (connection.isClosed || !connection.session.isMonitor)
+      if (connection.isClosed || !connection.session.isMonitor) {
         this.#connections.delete(connection);
-      else connection.reply(simpleString(line));
+        continue;
+      }
+      connection.reply(simpleString(line));
+      this.#flushes.add(connection);
     }
     if (!this.isWatched) this.#onUse();
-    if (this.#isFlushDue) return;
-    this.#isFlushDue = true;
-    setImmediate(() => {
-      this.#isFlushDue = false;
-      for (const connection of this.#connections) connection.flush();
-    });
   }
 }
 
