@@ -61,7 +61,7 @@ import {
 import { isListening } from './commands/connection.js';
 import { findServerCommand } from './commands/index.js';
 import { refusalOf } from './commands/refused.js';
-import { arityAllows, lowerCase, type ServerCommand } from './commands/table.js';
+import { lowerCase, type ServerCommand } from './commands/table.js';
 import { mayBeKept, readNamesOf } from './connection/client-tracking.js';
 import type { Connection } from './connection/connection.js';
 import { Session, sessionOf } from './connection/session.js';
@@ -226,7 +226,7 @@ export class Dispatcher {
 
   #runServerCommand(connection: Connection, command: ServerCommand, args: Buffer[]): boolean {
     const { session } = connection;
-    if (!arityAllows(command.arity, args.length)) {
+    if (!arityFits(command, args.length)) {
       return this.#refuseServerCommand(connection, command, wrongArity(command.name));
     }
     const needsUser =

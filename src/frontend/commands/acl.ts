@@ -14,6 +14,7 @@ import {
 } from '../../../resp/internal.js';
 import {
   arg,
+  arityFits,
   type CheckedCommand,
   dataCommands,
   findCommand,
@@ -27,7 +28,7 @@ import type { ServerContext } from '../server-context.js';
 import { loadUsers, removeUsers, setUser } from './acl-changes.js';
 import { container, helpRow, neverInTransaction, subcommandSyntaxError } from './containers.js';
 import { parseCount } from './numbers.js';
-import { arityAllows, lowerCase, type ServerCommand, type Subcommands } from './table.js';
+import { lowerCase, type ServerCommand, type Subcommands } from './table.js';
 
 /** In Redis' order. */
 const builtInCategories = [
@@ -172,7 +173,7 @@ function dryrun(context: ServerContext, session: Session, args: readonly Buffer[
   const given = args.slice(3);
   const command = findChecked(context, given);
   if (command === undefined) return errorReply(`ERR Command '${given[0]!.toString()}' not found`);
-  if (!arityAllows(command.arity, given.length)) return wrongArity(command.row.name);
+  if (!arityFits(command, given.length)) return wrongArity(command.row.name);
   const { permissions } = user;
   const refusal = permissions && refusalOf(permissions, command.row, given, session.database);
   return refusal === undefined || command.isAlwaysAllowed ? okReply : sentenceOf(refusal, userName);

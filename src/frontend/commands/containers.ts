@@ -7,12 +7,11 @@ import {
   simpleString,
   wrongArity,
 } from '../../../resp/internal.js';
-import { type Command, dataCommands, findCommand } from '../../../sqlite-sm/internal.js';
+import { arityFits, type Command, dataCommands, findCommand } from '../../../sqlite-sm/internal.js';
 import type { CommandFacts } from '../command-facts.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';
 import {
-  arityAllows,
   lowerCase,
   type RunEverywhere,
   type ServerCommand,
@@ -76,7 +75,7 @@ export function checkSubcommand(
   if (subcommand === undefined) {
     return unknownSubcommand(commandName, args[1]!.toString('utf8', 0, 128));
   }
-  return arityAllows(subcommand.arity, args.length)
+  return arityFits(subcommand, args.length)
     ? undefined
     : wrongArity(`${commandName}|${lowerCase(args[1]!)}`);
 }
@@ -116,7 +115,7 @@ function runEverywhere(commandName: string, subcommands: Subcommands): RunEveryw
 /** Undefined for a command that is refused: `run` answers it. */
 function rowOf(subcommands: Subcommands, args: readonly Buffer[]): Subcommand | undefined {
   const subcommand = findSubcommand(subcommands, args[1]!);
-  return subcommand && arityAllows(subcommand.arity, args.length) ? subcommand : undefined;
+  return subcommand && arityFits(subcommand, args.length) ? subcommand : undefined;
 }
 
 /**

@@ -125,8 +125,3 @@ export type Subcommands = Readonly<Record<string, Subcommand>>;
 export function lowerCase(arg: Buffer): string {
   return arg.toString('latin1').toLowerCase();
 }
-
-/** Whether `count` arguments, including the name, fit an arity in Redis' notation. */
-export function arityAllows(arity: number, count: number): boolean {
-  return arity < 0 ? count >= -arity : count === arity;
-}
