@@ -12,67 +12,34 @@ import { unknownSubcommand } from './containers.js';
 import { type Blocking, lowerCase } from './table.js';
 import { untilOutcome } from './when-settled.js';
 
-interface Verb {
-  readonly words: number;
-  /** The least number among them. 1 if left out. */
-  readonly least?: number;
-  readonly read: (...numbers: number[]) => ClusterRequest;
-}
+/** Its `length` is the number of words that the subcommand takes. */
+type Verb = (...numbers: number[]) => ClusterRequest;
 
 const verbs: Readonly<Record<string, Verb>> = {
-  status: { words: 0, read: () => ({ kind: 'status' }) },
-  diagnose: { words: 0, read: () => ({ kind: 'status', problems: { mayReadKeys: false } }) },
-  capacity: { words: 0, read: () => ({ kind: 'capacity' }) },
-  create: {
-    words: 2,
-    read: (groups, replicas) => ({ kind: 'create', groups, replicas }),
-  },
-  'add-group': { words: 1, read: (replicas) => ({ kind: 'addGroup', replicas }) },
-  'remove-group': { words: 1, read: (group) => ({ kind: 'removeGroup', group }) },
-  'add-replica': {
-    words: 2,
-    read: (group, server) => ({ kind: 'addReplica', group, server, isLearner: false }),
-  },
-  'add-learner': {
-    words: 2,
-    read: (group, server) => ({ kind: 'addReplica', group, server, isLearner: true }),
-  },
-  'remove-replica': {
-    words: 2,
-    read: (group, server) => ({ kind: 'removeReplica', group, server }),
-  },
-  'move-replica': {
-    words: 3,
-    read: (group, from, to) => ({ kind: 'moveReplica', group, from, to }),
-  },
-  'remove-server': { words: 1, read: (server) => ({ kind: 'removeServer', server }) },
-  drain: {
-    words: 1,
-    read: (server) => ({ kind: 'drainServer', server, isDrained: true }),
-  },
-  undrain: {
-    words: 1,
-    read: (server) => ({ kind: 'drainServer', server, isDrained: false }),
-  },
-  'set-replicas': {
-    words: 1,
-    least: 0,
-    read: (replicas) => ({ kind: 'setReplicas', replicas }),
-  },
-  rebalance: { words: 0, read: () => ({ kind: 'rebalance' }) },
-  'move-slots': {
-    words: 3,
-    least: 0,
-    read: (group, first, last) => ({ kind: 'moveSlots', group, slots: [[first, last]] }),
-  },
-  'spread-slots': { words: 0, read: () => ({ kind: 'spreadSlots' }) },
-  'leave-out': {
-    words: 2,
-    read: (group, entry) => ({ kind: 'leaveOut', group, entry }),
-  },
-  'pause-moves': { words: 0, read: () => ({ kind: 'pauseMoves', arePaused: true }) },
-  'resume-moves': { words: 0, read: () => ({ kind: 'pauseMoves', arePaused: false }) },
+  status: () => ({ kind: 'status' }),
+  diagnose: () => ({ kind: 'status', problems: { mayReadKeys: false } }),
+  capacity: () => ({ kind: 'capacity' }),
+  create: (groups, replicas) => ({ kind: 'create', groups, replicas }),
+  'add-group': (replicas) => ({ kind: 'addGroup', replicas }),
+  'remove-group': (group) => ({ kind: 'removeGroup', group }),
+  'add-replica': (group, server) => ({ kind: 'addReplica', group, server, isLearner: false }),
+  'add-learner': (group, server) => ({ kind: 'addReplica', group, server, isLearner: true }),
+  'remove-replica': (group, server) => ({ kind: 'removeReplica', group, server }),
+  'move-replica': (group, from, to) => ({ kind: 'moveReplica', group, from, to }),
+  'remove-server': (server) => ({ kind: 'removeServer', server }),
+  drain: (server) => ({ kind: 'drainServer', server, isDrained: true }),
+  undrain: (server) => ({ kind: 'drainServer', server, isDrained: false }),
+  'set-replicas': (replicas) => ({ kind: 'setReplicas', replicas }),
+  rebalance: () => ({ kind: 'rebalance' }),
+  'move-slots': (group, first, last) => ({ kind: 'moveSlots', group, slots: [[first, last]] }),
+  'spread-slots': () => ({ kind: 'spreadSlots' }),
+  'leave-out': (group, entry) => ({ kind: 'leaveOut', group, entry }),
+  'pause-moves': () => ({ kind: 'pauseMoves', arePaused: true }),
+  'resume-moves': () => ({ kind: 'pauseMoves', arePaused: false }),
 };
+
+/** These take numbers from 0, and all others from 1. */
+const verbsWithZero = ['set-replicas', 'move-slots'];
 
 export const clusterHelp = [
   'CLUSTER STATUS',
@@ -177,9 +144,9 @@ function parseClusterRequest([verb, ...words]: readonly Buffer[]): ClusterReques
   if (name === 'scale') return parseScale(words);
   const known = Object.hasOwn(verbs, name) ? verbs[name]! : undefined;
   if (known === undefined) return unknownSubcommand('holt', verb!.toString('latin1', 0, 128));
-  if (known.words !== words.length) return wrongArity(`holt|cluster|${name}`);
+  if (known.length !== words.length) return wrongArity(`holt|cluster|${name}`);
   const numbers = words.map((word) => Number(word.toString('latin1')));
-  const { least = 1 } = known;
+  const least = verbsWithZero.includes(name) ? 0 : 1;
   if (numbers.some((number) => !Number.isSafeInteger(number) || number < least)) {
     return errorReply(
       least === 0
@@ -187,7 +154,7 @@ function parseClusterRequest([verb, ...words]: readonly Buffer[]): ClusterReques
         : 'ERR groups, servers and counts are whole numbers from 1',
     );
   }
-  return known.read(...numbers);
+  return known(...numbers);
 }
 
 const scaleVerbs = ['add-group', 'remove-group', 'remove-server', 'move-slots', 'spread-slots'];
@@ -202,7 +169,7 @@ function parseScale(words: readonly Buffer[]): ClusterRequest | ErrorReply {
     if (!scaleVerbs.includes(name)) {
       return errorReply(`ERR SCALE takes only ${scaleVerbs.join(', ').toUpperCase()}`);
     }
-    const end = at + 1 + verbs[name]!.words;
+    const end = at + 1 + verbs[name]!.length;
     const change = parseClusterRequest(words.slice(at, end));
     if ('text' in change) return change;
     if (changes.push(change) > slotCount) {
