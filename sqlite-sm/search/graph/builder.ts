@@ -1,7 +1,7 @@
 // Keeps the graphs of an index in shape, in the background: it has new nodes linked and dead ones
 // removed by other threads, and saves the result.
 
-import { type Guard, type Scheduler, Signal, type Task } from '../base/scheduler.js';
+import { type Guard, Mutex, type Scheduler, Signal, type Task } from '../base/scheduler.js';
 import type { Graph } from './graph.js';
 import { type GraphIndex, idOf } from './graph-index.js';
 import type { LinkJob } from './linker.js';
@@ -49,8 +49,7 @@ export class Builder {
   #isBuilding = false;
   #isSaving = false;
   /** Saving and the removal of dead nodes exclude each other. */
-  #isBusy = false;
-  readonly #idle = new Signal();
+  readonly #mutex = new Mutex();
   #unsavedCount = 0;
 
   /** All owners of loaded nodes must have claimed them. */
@@ -78,7 +77,7 @@ export class Builder {
       const { graphs } = this.#index;
       const graph = graphs.find((each) => hasManyDead(each) || each.countOf(states.waiting) > 0);
       if (graph === undefined) break;
-      if (hasManyDead(graph)) yield* this.#exclusively(this.#removeDead(graph));
+      if (hasManyDead(graph)) yield* this.#mutex.run(this.#removeDead(graph));
       else yield* this.#linkWaiting(graph);
     }
     this.#isBuilding = false;
@@ -213,22 +212,11 @@ export class Builder {
     const savedCount = this.#unsavedCount;
     let byteLength = 0;
     const saving = this.#saved.save(this.#index, (written) => (byteLength += written));
-    const isSaved = yield* this.#exclusively(saving);
+    const isSaved = yield* this.#mutex.run(saving);
     if (isSaved) this.#unsavedCount -= savedCount;
     yield scheduler.sleep(isSaved ? byteLength / savedBytesPerMs : unsavedMsMax);
     this.#isSaving = false;
     this.#noteChanges(0);
-  }
-
-  *#exclusively<Result>(task: Task<Result>): Task<Result> {
-    while (this.#isBusy) yield this.#idle.wait;
-    this.#isBusy = true;
-    const result = yield* task;
-    this.#isBusy = false;
-    this.#idle.wakeAll();
-    // The other one gets its turn.
-    yield this.#options.scheduler.sleep(0);
-    return result;
   }
 }
 

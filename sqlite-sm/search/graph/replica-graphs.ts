@@ -2,7 +2,7 @@
 // and saved, stopped.
 
 import { paddedLength } from '../../simd/kernels.js';
-import { type Scheduler, Stopped, type Task } from '../base/scheduler.js';
+import { Mutex, type Scheduler, Stopped, type Task } from '../base/scheduler.js';
 import type { SegmentFiles } from '../base/segment-files.js';
 import type { Decoded } from '../vectors/distances.js';
 import { type Metric, Quantizer } from '../vectors/quantizer.js';
@@ -162,7 +162,7 @@ export class GraphSlot {
 
 /** One job after the other, because they have the same workspace. */
 function inSlices(scheduler: Scheduler): LinkThreads {
-  const queue: Parameters<LinkThreads['run']>[] = [];
+  const mutex = new Mutex();
   function* run(job: LinkJob): Task {
     const linker = new Linker(job, 1);
     for (const node of job.nodes) {
@@ -170,22 +170,8 @@ function inSlices(scheduler: Scheduler): LinkThreads {
       yield;
     }
   }
-  const startNext = (): void => {
-    const [job, done] = queue[0]!;
-    scheduler.startLater(
-      run(job),
-      () => undefined,
-      (error) => {
-        queue.shift();
-        if (queue.length > 0) startNext();
-        done(error);
-      },
-    );
-  };
   return {
     count: 1,
-    run(job, done) {
-      if (queue.push([job, done]) === 1) startNext();
-    },
+    run: (job, done) => scheduler.startLater(mutex.run(run(job)), () => undefined, done),
   };
 }
