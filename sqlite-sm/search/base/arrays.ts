@@ -1,7 +1,6 @@
 // Typed arrays that grow, and the parts in which they are saved.
 
 import assert from 'node:assert/strict';
-import { Buffer } from 'node:buffer';
 
 type Numbers =
   | Uint8Array
@@ -71,8 +70,4 @@ export class PartReader {
     assert(this.#at <= this.#parts.length, 'More parts are read than were saved');
     return this.#parts.slice(this.#at - count, this.#at);
   }
-}
-
-export function bufferView({ buffer, byteOffset, byteLength }: Uint8Array): Buffer {
-  return Buffer.from(buffer, byteOffset, byteLength);
 }

@@ -2,7 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
-import { bufferView, grown, type PartReader, partOf } from './arrays.js';
+import { toBuffer } from '../../base/bytes.js';
+import { grown, type PartReader, partOf } from './arrays.js';
 import { type Bytes, bufferOf } from './bytes.js';
 
 export class Strings {
@@ -13,7 +14,7 @@ export class Strings {
 
   static from(parts: PartReader): Strings {
     const strings = new Strings();
-    strings.bytes = bufferView(parts.take(Uint8Array));
+    strings.bytes = toBuffer(parts.take(Uint8Array));
     strings.offsets = parts.take(Uint32Array);
     strings.count = strings.offsets.length - 1;
     return strings;
@@ -27,7 +28,7 @@ export class Strings {
   add(source: Uint8Array, length: number): number {
     const start = this.offsets[this.count]!;
     if (start + length > this.bytes.length) {
-      this.bytes = bufferView(grown(partOf(this.bytes), start + length));
+      this.bytes = toBuffer(grown(partOf(this.bytes), start + length));
     }
     if (this.count + 2 > this.offsets.length) this.offsets = grown(this.offsets, 0);
     const { bytes } = this;
@@ -63,7 +64,7 @@ export class Strings {
 
   /** Frees the space for more. */
   trim(): void {
-    this.bytes = bufferView(partOf(this.bytes).slice(0, this.offsets[this.count]));
+    this.bytes = toBuffer(partOf(this.bytes).slice(0, this.offsets[this.count]));
     this.offsets = this.offsets.slice(0, this.count + 1);
   }
 

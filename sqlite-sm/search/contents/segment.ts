@@ -14,8 +14,9 @@
 
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
+import { toBuffer } from '../../base/bytes.js';
 import type { Work } from '../../base/work.js';
-import { bufferView, PartReader } from '../base/arrays.js';
+import { PartReader } from '../base/arrays.js';
 import type { Bytes } from '../base/bytes.js';
 import type { IndexDefinition, VectorField } from '../schema/definition.js';
 import { textVersion } from '../text/words.js';
@@ -85,7 +86,7 @@ export class Segment {
     graphs: GraphsByField,
   ): Segment | undefined {
     const parts = new PartReader(saved);
-    const header = JSON.parse(bufferView(parts.take(Uint8Array)).toString()) as Header;
+    const header = JSON.parse(toBuffer(parts.take(Uint8Array)).toString()) as Header;
     if (header.format !== formatOf(definition)) return undefined;
     const segment = new Segment(header.seed, definition);
     segment.isSealed = true;

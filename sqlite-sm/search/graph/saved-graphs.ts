@@ -9,8 +9,9 @@
 
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
+import { toBuffer } from '../../base/bytes.js';
 import type { Work } from '../../base/work.js';
-import { bufferView, PartReader, partOf } from '../base/arrays.js';
+import { PartReader, partOf } from '../base/arrays.js';
 import { awaited, type Task } from '../base/scheduler.js';
 import type { SegmentFiles } from '../base/segment-files.js';
 import { type Metric, Quantizer } from '../vectors/quantizer.js';
@@ -104,8 +105,7 @@ export class SavedGraphs {
     const [names, own] = [yield* this.#list(), `${this.#name}.manifest`];
     const saved = names.includes(own) ? yield* this.#read(own) : undefined;
     const parts = saved && new PartReader(saved);
-    const manifest =
-      parts && (JSON.parse(bufferView(parts.take(Uint8Array)).toString()) as Manifest);
+    const manifest = parts && (JSON.parse(toBuffer(parts.take(Uint8Array)).toString()) as Manifest);
     const fits = manifest?.layout === layoutOf(shape, metric);
     const index = fits
       ? create(new Quantizer(metric, parts!.take(Float64Array).slice()))
