@@ -5,6 +5,7 @@
 import { finish, type Work } from '../../base/work.js';
 import { grown, type PartReader, partOf } from '../base/arrays.js';
 import { awaitDocument } from '../base/long-read.js';
+import { positionOf } from '../base/positions.js';
 import { borrowedBytes, Strings } from '../base/strings.js';
 import type { GraphQuery } from '../graph/estimator.js';
 import { bytesPerYield } from '../graph/graph.js';
@@ -13,7 +14,7 @@ import { batchMax, fingerprintBytes } from '../graph/pages.js';
 import type { VectorField } from '../schema/definition.js';
 import { VectorColumn } from '../vectors/column.js';
 import { borrowedVector, type VectorQuery } from '../vectors/distances.js';
-import { firstRowFrom, RowSelection } from '../vectors/row-selection.js';
+import { RowSelection } from '../vectors/row-selection.js';
 import type { DocumentTable } from './document-table.js';
 
 /** Documents that the int8 copies do not rule out are collected from so many batches. */
@@ -118,7 +119,7 @@ export class GraphColumn {
       return distance;
     }
     const row = this.#firstRowOf(document);
-    if (!this.#isRowOf(row, document)) return distance;
+    if (row < 0) return distance;
     const compared = query.documents!.compare(this.#table.keys.at(document));
     return query.distanceOf(compared, this.#squaredNorms[row]!);
   }
@@ -220,15 +221,12 @@ export class GraphColumn {
     }
   }
 
+  /** -1 if it has no vector. */
   #firstRowOf(document: number): number {
-    const { count } = this;
-    // Usually each document has one vector.
-    if (this.#isRowOf(document, document) && this.#documents[document - 1] !== document)
-      return document;
-    return firstRowFrom(this.#documents.subarray(0, count), -1, document);
+    return positionOf(this.#documents, document, this.count);
   }
 
   #isRowOf(row: number, document: number): boolean {
-    return row < this.count && this.#documents[row] === document;
+    return row >= 0 && row < this.count && this.#documents[row] === document;
   }
 }

@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { grown, type PartReader, partOf } from '../base/arrays.js';
+import { positionOf } from '../base/positions.js';
 
 /** So many of the newest values are searched one by one. */
 const unsortedMax = 512;
@@ -56,17 +57,7 @@ export class NumberColumn {
 
   /** The position of the document's first value; -1 if it has none. */
   firstOf(document: number): number {
-    const { documents, count } = this;
-    // Most fields have one value in every document.
-    const isThere = document < count && documents[document] === document;
-    if (isThere && (document === 0 || documents[document - 1] !== document)) return document;
-    let [low, high] = [0, count];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (documents[middle]! < document) low = middle + 1;
-      else high = middle;
-    }
-    return low < count && documents[low] === document ? low : -1;
+    return positionOf(this.documents, document, this.count);
   }
 
   /** At least the number of values from `min` to `max`. */

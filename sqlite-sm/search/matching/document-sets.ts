@@ -2,6 +2,7 @@
 // tenths of a millisecond, because a segment is small.
 
 import assert from 'node:assert/strict';
+import { seek } from '../base/positions.js';
 import { segmentDocumentsMax } from '../contents/segment.js';
 
 /** It may be a view of a posting list, so it is never changed. */
@@ -31,23 +32,6 @@ let everything: Documents | undefined;
 export function firstDocuments(count: number): Documents {
   everything ??= new Uint16Array(segmentDocumentsMax).map((_, at) => at);
   return everything.subarray(0, count);
-}
-
-/** The first position from `from` on whose document is at least `document`, or `end`. */
-export function seek(list: Uint16Array, from: number, end: number, document: number): number {
-  let low = from;
-  let step = 1;
-  while (low + step <= end && list[low + step - 1]! < document) {
-    low += step;
-    step *= 2;
-  }
-  let high = Math.min(low + step - 1, end);
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (list[middle]! < document) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }
 
 /** The result of `findCommon`, until the next yield: positions in its list. */

@@ -7,6 +7,7 @@
 import assert from 'node:assert/strict';
 import type { Work } from '../../base/work.js';
 import { SearchError } from '../base/errors.js';
+import { seek } from '../base/positions.js';
 import type { ContentsView } from '../contents/contents.js';
 import { spaces } from '../contents/dictionary.js';
 import { allFields, fieldBit } from '../contents/postings.js';
@@ -27,7 +28,6 @@ import {
   intersection,
   noDocuments,
   scratch,
-  seek,
   Union,
 } from './document-sets.js';
 import type { Profile } from './profile.js';

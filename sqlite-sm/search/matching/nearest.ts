@@ -4,6 +4,7 @@
 import type { Work } from '../../base/work.js';
 import type { Bytes } from '../base/bytes.js';
 import { awaitDocument, keysAfter } from '../base/long-read.js';
+import { positionOf } from '../base/positions.js';
 import { Best } from '../base/sorting.js';
 import { GraphColumn, graphQueryOf } from '../contents/graph-column.js';
 import type { Segment } from '../contents/segment.js';
@@ -18,7 +19,6 @@ import {
 import type { Nearest } from '../query/syntax.js';
 import type { VectorField } from '../schema/definition.js';
 import type { VectorQuery } from '../vectors/distances.js';
-import { seek } from './document-sets.js';
 import { heldHitsMax, type Matches, tooManyHits } from './matches.js';
 import { type IndexView, isVisible, visible } from './visibility.js';
 
@@ -87,8 +87,7 @@ export class NearestMatches implements Collector {
       yield* column.scan(
         this.#vector,
         visible(this.#view, segment, documents),
-        (document, distance) =>
-          this.#keep(matches, seek(documents, 0, documents.length, document), distance),
+        (document, distance) => this.#keep(matches, positionOf(documents, document), distance),
       );
     }
     const sorted = yield* this.#best.sorted();
@@ -127,7 +126,7 @@ export class NearestMatches implements Collector {
     for (const location of following) {
       const [segment, document] = [places[location >>> 16], location & 0xffff];
       const matches = segment && this.#inGraph.get(segment);
-      if (matches && positionOf(matches, document) >= 0)
+      if (matches && positionOf(matches.documents, document) >= 0)
         keys.push(segment.documents.keys.at(document));
     }
     return awaitDocument(thrown, keys);
@@ -181,7 +180,7 @@ export class NearestMatches implements Collector {
   #offerDocument(segment: Segment, document: number): void {
     const matches = this.#inGraph.get(segment);
     if (matches === undefined) return;
-    const at = positionOf(matches, document);
+    const at = positionOf(matches.documents, document);
     if (at < 0 || !isVisible(this.#view, segment, document)) return;
     const key = segment.documents.keys.at(document);
     if (this.#offered.has(key)) return;
@@ -203,13 +202,6 @@ export class NearestMatches implements Collector {
     if (this.#best.items.length > heldHitsMax) throw tooManyHits();
     this.#vector.limit = this.#best.worst?.distances[0] ?? Number.POSITIVE_INFINITY;
   }
-}
-
-/** -1 if the document is not among them. */
-function positionOf({ documents }: Matches, document: number): number {
-  if (documents[document] === document) return document;
-  const at = seek(documents, 0, documents.length, document);
-  return documents[at] === document ? at : -1;
 }
 
 function countOf(all: readonly Matches[]): number {

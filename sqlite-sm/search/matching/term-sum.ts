@@ -1,11 +1,12 @@
 // Sums up what the words, or the tags, of a query add to the scores of its matches in one segment.
 
 import type { Work } from '../../base/work.js';
+import { seek } from '../base/positions.js';
 import { columns } from '../contents/document-table.js';
 import { type Segment, segmentDocumentsMax } from '../contents/segment.js';
 import type { Query, Term, TextTerm } from '../query/syntax.js';
 import { bm25 } from './bm25.js';
-import { type Documents, findCommon, inList, seek } from './document-sets.js';
+import { type Documents, findCommon, inList } from './document-sets.js';
 import type { Matcher } from './matcher.js';
 
 export interface SumRules {

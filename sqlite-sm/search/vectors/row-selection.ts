@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { seek } from '../base/positions.js';
 
 /** Walks through the rows of some ascending documents. */
 export class RowSelection {
@@ -24,7 +25,7 @@ export class RowSelection {
       const owner = owners[row]!;
       if (owner === document) selected[count++] = row++;
       else if (owner > document) at++;
-      else row = firstRowFrom(owners, row, document);
+      else row = seek(owners, row + 1, owners.length, document);
     }
     // Only the ends of each block are compared, to keep the check out of the loop.
     if (at > this.#inDocuments) {
@@ -35,13 +36,4 @@ export class RowSelection {
     this.#inDocuments = at;
     return count;
   }
-}
-
-/** The first row after `before` whose owner is at least `document`, by exponential search. */
-export function firstRowFrom(owners: Uint16Array, before: number, document: number): number {
-  const isBefore = (row: number): boolean => row < owners.length && owners[row]! < document;
-  let step = 1;
-  for (; isBefore(before + step); step *= 2) before += step;
-  for (step >>= 1; step > 0; step >>= 1) if (isBefore(before + step)) before += step;
-  return before + 1;
 }
