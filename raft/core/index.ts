@@ -4,7 +4,6 @@ export type { ConfigurationRefusal } from './configuration-change.js';
 export { type ConfigurationAt, Configurations, membersOf } from './configurations.js';
 export { RaftCore, type Ready, type RoleKind } from './core.js';
 export type { ReadIndexAnswer } from './follower-reads.js';
-export { type CoreFacts, checkCore } from './invariants.js';
 export type { AppendedEntries } from './local-log.js';
 export { LogTerms } from './log-terms.js';
 export { Progress } from './progress.js';

@@ -30,8 +30,6 @@ import {
   type Configuration,
   type ConfigurationAt,
   type ConfirmedRound,
-  type CoreFacts,
-  checkCore,
   type HardState,
   type Heartbeat,
   type LogIndex,
@@ -42,6 +40,7 @@ import {
   type ReplicaId,
   type Term,
 } from '../../../raft/core/index.js';
+import { type CoreFacts, checkCore } from './invariants.js';
 import { commonIndex, NaiveLog } from './naive-log.js';
 
 /** The state of a replica between two inputs. */

@@ -1,11 +1,9 @@
 // Rules that must hold after every step of a core, in the words of the paper.
 //
-// The algorithm stays readable when these checks are kept apart from it. Tests and the simulator
-// call `checkCore` after each step with what the last call returned; production does not call it.
+// `cluster-history.ts` calls `checkCore` after each step with what the last call returned.
 
 import assert from 'node:assert/strict';
-import type { RaftCore } from './core.js';
-import type { LogIndex, ReplicaId, Term } from './types.js';
+import type { LogIndex, RaftCore, ReplicaId, Term } from '../../../raft/core/index.js';
 
 export interface CoreFacts {
   readonly term: Term;
