@@ -22,7 +22,7 @@ import { type EntryKind, type LogIndex, LogTerms, type Term } from '../core/inde
 import { crc32 } from '../crc32.js';
 import type { Done, FileHandle } from '../effects/effects.js';
 import { type Entry, type EntryRow, entryRowBytes } from '../entry.js';
-import { attempt, diskError, orClose, RaftError, rejoinAdvice } from '../errors.js';
+import { attempt, diskError, orClose, type RaftError } from '../errors.js';
 import { DroppedSegments } from './dropped-segments.js';
 import {
   alignFrame,
@@ -36,7 +36,7 @@ import {
 import { type EntryLocation, LogIndexTable } from './log-index.js';
 import { checkDurable, type JournalOptions, openLog } from './opening.js';
 import { scanWithReadAhead } from './read-ahead.js';
-import { checkFollows, locateEntries, type ScanResult, scanSegments } from './recovery.js';
+import { checkFollows, damaged, locateEntries, type ScanResult, scanSegments } from './recovery.js';
 import type { ScannedFrame, ScannedSegment } from './scanned.js';
 import {
   createSegmentSync,
@@ -459,7 +459,7 @@ export class Journal {
   #changedOnDisk(index: LogIndex, { segmentNumber }: EntryLocation): RaftError {
     const path = segmentPath(this.#options.directory, segmentNumber);
     const what = `entry ${index} in segment ${segmentNumber} has changed on the disk ("${path}")`;
-    return new RaftError('DAMAGED', `Cannot trust the log: ${what}. ${rejoinAdvice}`);
+    return damaged(what);
   }
 
   #segmentOf(location: EntryLocation): Segment {

@@ -189,7 +189,7 @@ export function checkFollows(index: LogIndex, lastIndex: LogIndex, frameNumber: 
   throw damaged(`frame ${frameNumber} leaves a gap before entry ${index}`);
 }
 
-function damaged(what: string): RaftError {
+export function damaged(what: string): RaftError {
   return new RaftError('DAMAGED', `Cannot trust the log: ${what}. ${rejoinAdvice}`);
 }
 

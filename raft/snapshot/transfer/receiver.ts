@@ -16,6 +16,7 @@ import type { BufferPool } from '../../buffer-pool.js';
 import type { Term } from '../../core/index.js';
 import type { Clock, Connection, Files, Timers } from '../../effects/effects.js';
 import type { ReplicaIdentity } from '../../identity.js';
+import { snapshotBytes } from '../manifest.js';
 import type { Snapshot, SnapshotManifest, SnapshotStore } from '../store.js';
 import {
   type Chunk,
@@ -103,7 +104,7 @@ export class SnapshotReceiver {
   }
 
   get totalBytes(): number {
-    return this.#manifest?.files.reduce((sum, file) => sum + file.byteLength, 0) ?? 0;
+    return this.#manifest === undefined ? 0 : snapshotBytes(this.#manifest);
   }
 
   /** Size of the data that is here. Some of it may have to be sent again. */

@@ -7,14 +7,12 @@
 // transfer sends whatever is the newest then. A damaged snapshot is not offered again: the state
 // itself is intact, and another snapshot is taken of it.
 
-import type { BufferPool } from '../../buffer-pool.js';
 import type { LogIndex, ReplicaId, Term } from '../../core/index.js';
-import type { Clock, Connection, Files, Timers } from '../../effects/effects.js';
-import type { ReplicaIdentity } from '../../identity.js';
+import type { Connection } from '../../effects/effects.js';
 import type { Transport } from '../../transport.js';
 import type { Snapshot, SnapshotManifest, SnapshotStore } from '../store.js';
 import { CatchUps } from './catch-ups.js';
-import { SnapshotReceiver } from './receiver.js';
+import { SnapshotReceiver, type SnapshotReceiverOptions } from './receiver.js';
 import { SnapshotSender } from './sender.js';
 
 /** A transfer, for `status`. */
@@ -26,23 +24,18 @@ export interface SnapshotTransfer {
   readonly totalBytes: number;
 }
 
-export interface SnapshotTransfersOptions {
-  readonly identity: ReplicaIdentity;
+export interface SnapshotTransfersOptions
+  extends Pick<
+    SnapshotReceiverOptions,
+    'clock' | 'files' | 'identity' | 'install' | 'pool' | 'timers'
+  > {
   readonly transport: Pick<Transport, 'connectForSnapshot'>;
   readonly store: Pick<SnapshotStore, 'newest' | 'acquire' | 'receivingDirectory' | 'adopt'>;
-  readonly files: Files;
-  readonly pool: BufferPool;
-  readonly timers: Timers;
-  readonly clock: Clock;
   /**
    * Why a snapshot that `from` offers is not wanted now, as the end of a sentence; undefined when
    * it is.
    */
   readonly refusal: (from: ReplicaId, manifest: SnapshotManifest, term: Term) => string | undefined;
-  /**
-   * Switches to a snapshot that is durable here, and calls back with the reason if it is refused.
-   */
-  readonly install: (snapshot: Snapshot, done: (refusal: string | undefined) => void) => void;
   /** As leader: how far `to` has the log; undefined when that is unknown. */
   readonly matchOf: (to: ReplicaId) => LogIndex | undefined;
   /**
