@@ -507,7 +507,7 @@ class FunctionCompiler {
       if (comparison !== undefined) {
         const a = this.#operand(condition.first);
         const b = this.#operand(operand);
-        return this.#emit(steps.jumpIfCompared(comparison, a, b, false, label));
+        return this.#emit(steps.jumpUnless(comparison, a, b, label));
       }
     }
     this.#emit(steps.jumpIf(this.#operand(condition), false, label));

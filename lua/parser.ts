@@ -215,8 +215,8 @@ class Parser {
     const parent = scope.parent!;
     if (parent === found.scope) {
       local.isCaptured = true;
-      upvalues.push({ name: local.name, local });
-    } else upvalues.push({ name: local.name, ofParent: this.#capture(parent, found) });
+      upvalues.push({ local });
+    } else upvalues.push({ ofParent: this.#capture(parent, found) });
     this.#limit(upvalues.length, upvaluesMax, 'upvalues', scope);
     captured.set(local, upvalues.length - 1);
     return upvalues.length - 1;

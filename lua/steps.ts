@@ -313,17 +313,11 @@ export function jumpIf(at: number, wanted: boolean, label: Label): Step {
   };
 }
 
-/** The same with the result of a comparison. */
-export function jumpIfCompared(
-  comparison: Comparison,
-  a: number,
-  b: number,
-  wanted: boolean,
-  label: Label,
-): Step {
+/** Jumps when the comparison is false. */
+export function jumpUnless(comparison: Comparison, a: number, b: number, label: Label): Step {
   return (frame) => {
     const { registers } = frame;
-    if (comparison(frame, registers[a], registers[b]) === wanted) frame.next = label.at;
+    if (!comparison(frame, registers[a], registers[b])) frame.next = label.at;
     return frame;
   };
 }

@@ -18,9 +18,9 @@ export class Local {
 
 /** A variable of a function around, which a function uses. */
 export type Upvalue =
-  | { readonly name: string; readonly local: Local }
+  | { readonly local: Local }
   /** The parent has captured the variable itself: this is its number there. */
-  | { readonly name: string; readonly ofParent: number };
+  | { readonly ofParent: number };
 
 export type Constant = undefined | boolean | number | string;
 
