@@ -63,7 +63,6 @@ export const holtProgram = fileURLToPath(new URL('../src/holt.cjs', import.meta.
 
 interface MemberOnDisk extends Omit<LocalReplica, 'group'> {
   readonly serverNumber: number;
-  readonly host: string;
 }
 
 /** The part of `identity.json` that this file uses. */
@@ -128,21 +127,14 @@ export function readCluster(directory: string): LocalCluster | undefined {
 }
 
 function localServer(directory: string, identity: Identity): LocalServer {
-  const { serverNumber: number, groups } = identity;
+  const { serverNumber: number, servers, joinedAs, groups } = identity;
   const replicas = identity.replicas.map(({ group, joinsAs }) => {
     const { members } = groups.find((candidate) => candidate.group === group)!;
     const own = joinsAs ?? members.find((member) => member.serverNumber === number)!;
     return { group, clientPort: own.clientPort, busPort: own.busPort };
   });
-  const { host, basePort } = baseAddress(identity);
+  const { host, basePort } = joinedAs ?? servers.find((server) => server.serverNumber === number)!;
   return { number, directory, host, basePort, replicas };
-}
-
-function baseAddress({ serverNumber, servers, joinedAs }: Identity): {
-  readonly host: string;
-  readonly basePort: number;
-} {
-  return joinedAs ?? servers.find((candidate) => candidate.serverNumber === serverNumber)!;
 }
 
 function localGroups(identities: readonly Identity[]): LocalGroup[] {
