@@ -85,12 +85,7 @@ export type ClusterRequest =
       readonly mayReplace?: boolean;
     }
   /** Sent by a server before a replica takes part for the first time: see the step `born`. */
-  | {
-      readonly kind: 'born';
-      readonly group: number;
-      readonly replicaId: string;
-      readonly claim: string;
-    }
+  | Extract<MetadataStep, { kind: 'born' }>
   /** A change of users, with passwords as hashes. */
   | UsersStep
   /** `problems`: the asked server adds the problems that its dashboard would show. */
