@@ -8,7 +8,7 @@ import type { Buffer } from 'node:buffer';
 import { type ErrorReply, errorReply, type Reply } from '../../../resp/internal.js';
 import { infinite, parseLongDouble } from '../../base/long-double.js';
 import type { Keyspace } from '../keyspace.js';
-import type { Awaited, DataCommand, KeySpec } from './table.js';
+import type { Awaited, DataCommand } from './table.js';
 
 const notFloat = errorReply('ERR timeout is not a float or out of range');
 const outOfRange = errorReply('ERR timeout is out of range');
@@ -34,7 +34,7 @@ export interface BlockingPop {
   readonly pop: (keyspace: Keyspace) => Reply;
 }
 
-export type Parse = (args: readonly Buffer[]) => BlockingPop | ErrorReply;
+type Parse = (args: readonly Buffer[]) => BlockingPop | ErrorReply;
 
 export function withTimeout(
   timeoutText: Buffer,
@@ -59,12 +59,3 @@ export function blockingRow(parse: Parse): Pick<DataCommand, 'run' | 'awaits'> {
     },
   };
 }
-
-/** All arguments but the last. */
-export const keysBeforeTimeout: KeySpec = {
-  flags: ['RW', 'access', 'delete'],
-  beginIndex: 1,
-  lastKey: -2,
-  keyStep: 1,
-  limit: 0,
-};

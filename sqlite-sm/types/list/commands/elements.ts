@@ -1,7 +1,7 @@
 // The commands of lists. https://redis.io/docs/latest/commands/?group=list
 
-import { Buffer } from 'node:buffer';
-import type { ErrorReply, Reply } from '../../../../resp/internal.js';
+import type { Buffer } from 'node:buffer';
+import type { Reply } from '../../../../resp/internal.js';
 import {
   BulkWriter,
   errors,
@@ -15,16 +15,11 @@ import { isWord } from '../../../keyspace/command-api/arguments.js';
 import {
   type ChangedKey,
   type ChangingCommand,
-  eventsOfEach,
   findChanged,
   type KeyEvents,
   type Tell,
 } from '../../../keyspace/command-api/event-rules.js';
-import {
-  type MultiplePop,
-  multiplePopArguments,
-  parseMultiplePop,
-} from '../../../keyspace/command-api/multiple-pop.js';
+import { multiplePop, type PopForm } from '../../../keyspace/command-api/pops.js';
 import { commandRows } from '../../../keyspace/command-api/rows.js';
 import {
   editOpen,
@@ -33,12 +28,7 @@ import {
   type Run,
   saveOpen,
 } from '../../../keyspace/command-api/runs.js';
-import {
-  countedKeys,
-  type DataCommand,
-  firstKey,
-  secondKey,
-} from '../../../keyspace/command-api/table.js';
+import { type DataCommand, firstKey, secondKey } from '../../../keyspace/command-api/table.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
 import { isElement } from '../../../memory/element-block.js';
 import { packElement } from '../../../memory/listpack.js';
@@ -87,51 +77,18 @@ function pop(isLeft: boolean): DataCommand['run'] {
   };
 }
 
-/** Up to so many elements, the outermost first. */
-function take(keyspace: Keyspace, list: List, limit: number, isLeft: boolean): Buffer[] {
-  const count = Math.min(limit, list.count);
-  const elements = list.range(isLeft ? 0 : list.count - 1, count, !isLeft);
-  list.drop(count, isLeft);
-  keyspace.save(list);
-  return elements;
-}
-
-function lmpop(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  const wanted = parseMultiplePop(args, 1, ends);
-  return 'kind' in wanted ? wanted : popMultiple(keyspace, wanted);
-}
-
-export function popMultiple(keyspace: Keyspace, { names, end, count }: MultiplePop<string>): Reply {
-  const popped = popFromFirst(keyspace, names, end === 'left', count);
-  if (popped === undefined) return nullArrayReply;
-  return 'kind' in popped ? popped : [popped.name, popped.elements];
-}
-
-/** `countIndex`: the position of `numkeys`. */
-export function popEvents(countIndex: number): KeyEvents {
-  return eventsOfEach(({ args }) => {
-    const { end } = parseMultiplePop(args, countIndex, ends) as MultiplePop<string>;
-    return [end === 'left' ? 'lpop' : 'rpop'];
-  });
-}
-
-/**
- * From the first of the keys that exists. Undefined: none does. The name is a copy, for a reply.
- */
-export function popFromFirst(
-  keyspace: Keyspace,
-  names: readonly Buffer[],
-  isLeft: boolean,
-  limit: number,
-): { readonly name: Buffer; readonly elements: readonly Buffer[] } | ErrorReply | undefined {
-  for (const name of names) {
-    const list = keyspace.edit(name, listType);
-    if (list === null) return errors.wrongType;
-    if (list.count === 0) continue;
-    return { name: Buffer.from(name), elements: take(keyspace, list, limit, isLeft) };
-  }
-  return undefined;
-}
+export const listPopForm: PopForm<List, 'left' | 'right'> = {
+  type: listType,
+  ends,
+  take(list, end, limit) {
+    const isLeft = end === 'left';
+    const count = Math.min(limit, list.count);
+    const elements = list.range(isLeft ? 0 : list.count - 1, count, !isLeft);
+    list.drop(count, isLeft);
+    return elements;
+  },
+  eventOf: (end) => (end === 'left' ? 'lpop' : 'rpop'),
+};
 
 function lmove(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const [, source, target, fromText, toText] = args as [Buffer, Buffer, Buffer, Buffer, Buffer];
@@ -419,15 +376,10 @@ export const listElementCommands = commandRows({ group: 'list', applyVersion: 2 
   },
   {
     name: 'lmpop',
-    arity: -4,
-    arguments: multiplePopArguments(ends),
-    flags: ['write'],
-    keySpecs: [countedKeys(1, 'RW', 'access', 'delete')],
     since: '7.0.0',
     summary: 'Pop elements from an end of the first list that has any.',
     complexity: 'O(K + M) for K keys, M elements popped',
-    run: lmpop,
-    keyEvents: popEvents(1),
+    ...multiplePop(listPopForm),
   },
   {
     name: 'lpop',

@@ -13,7 +13,7 @@ import { mapKeyOf } from '../../../base/map-key.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
 import { unlessRemoved } from '../../../keyspace/command-api/event-rules.js';
-import { noKeys } from '../../../keyspace/command-api/multiple-pop.js';
+import { noKeys } from '../../../keyspace/command-api/pops.js';
 import { commandRows } from '../../../keyspace/command-api/rows.js';
 import {
   allKeys,
