@@ -4,7 +4,7 @@ import { digestCommands } from '../generic-commands/digest.js';
 import { dumpCommands } from '../generic-commands/dump.js';
 import { expiryCommands } from '../generic-commands/expiry.js';
 import { keyCommands } from '../generic-commands/keys.js';
-import { objectCommands } from '../generic-commands/object.js';
+import { objectCommand } from '../generic-commands/object.js';
 import { scanCommands } from '../generic-commands/scan.js';
 import { serverCommands } from '../generic-commands/server.js';
 import { sortCommands } from '../generic-commands/sort.js';
@@ -22,7 +22,7 @@ export const dataCommands: readonly DataCommand[] = [
   ...scanCommands,
   ...digestCommands,
   ...sortCommands,
-  ...objectCommands,
+  objectCommand,
   ...expiryCommands,
   ...scriptingCommands,
   ...serverCommands,

@@ -10,14 +10,8 @@ import { parseInteger } from '../base/integers.js';
 import { stringType } from '../base/type-codes.js';
 import * as arg from '../keyspace/command-api/argument-docs.js';
 import { helpReply, helpText } from '../keyspace/command-api/help.js';
-import { commandRows } from '../keyspace/command-api/rows.js';
-import {
-  type Command,
-  containerRefusal,
-  findSubcommand,
-  register,
-  secondKey,
-} from '../keyspace/command-api/table.js';
+import { commandRows, containerRow } from '../keyspace/command-api/rows.js';
+import { secondKey } from '../keyspace/command-api/table.js';
 import { type KeyHead, typeColumn } from '../keyspace/key-head.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 import { textFlag, writtenIntoFlag } from '../memory/entries.js';
@@ -46,12 +40,6 @@ const helpLines = [
   'REFCOUNT <key>',
   '    Return 1 for a key that exists: no two keys share a value.',
 ];
-
-function object(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  const refusal = containerRefusal(objectContainer, args);
-  if (refusal !== undefined) return refusal;
-  return (findSubcommand(objectContainer, args) as Command).run(keyspace, args);
-}
 
 function encoding(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const head = keyspace.readHead(args[2] as Buffer);
@@ -107,59 +95,54 @@ const keyFacts = {
   complexity: 'O(1)',
 } as const;
 
-export const objectCommands = commandRows({ group: 'generic' }, [
+const subcommands = commandRows({ group: 'generic' }, [
   {
-    name: 'object',
-    arity: -2,
-    flags: [],
-    categories: ['@slow'],
-    keySpecs: [],
+    ...keyFacts,
+    name: 'object|encoding',
     since: '2.2.3',
-    summary: 'Show how a value is encoded and used.',
-    complexity: 'That of the subcommand',
-    run: object,
-    subcommands: [
-      {
-        ...keyFacts,
-        name: 'object|encoding',
-        since: '2.2.3',
-        summary: 'Return the encoding that clients expect of such a value.',
-        run: encoding,
-      },
-      {
-        ...keyFacts,
-        name: 'object|freq',
-        since: '4.0.0',
-        summary: 'Return how much a key is used, on a logarithmic scale from 0 to 255.',
-        run: freq,
-      },
-      {
-        name: 'object|help',
-        arity: 2,
-        flags: ['loading', 'stale'],
-        keySpecs: [],
-        since: '6.2.0',
-        summary: 'Explain the subcommands.',
-        complexity: 'O(1)',
-        constantReply: helpText('OBJECT', helpLines),
-        run: (keyspace) => helpReply(keyspace, 'OBJECT', helpLines),
-      },
-      {
-        ...keyFacts,
-        name: 'object|idletime',
-        since: '2.2.3',
-        summary: 'Return the seconds since a key was last used.',
-        run: idletime,
-      },
-      {
-        ...keyFacts,
-        name: 'object|refcount',
-        since: '2.2.3',
-        summary: 'Return 1 for a key that exists: no two keys share a value.',
-        run: refcount,
-      },
-    ],
+    summary: 'Return the encoding that clients expect of such a value.',
+    run: encoding,
+  },
+  {
+    ...keyFacts,
+    name: 'object|freq',
+    since: '4.0.0',
+    summary: 'Return how much a key is used, on a logarithmic scale from 0 to 255.',
+    run: freq,
+  },
+  {
+    name: 'object|help',
+    arity: 2,
+    flags: ['loading', 'stale'],
+    keySpecs: [],
+    since: '6.2.0',
+    summary: 'Explain the subcommands.',
+    complexity: 'O(1)',
+    constantReply: helpText('OBJECT', helpLines),
+    run: (keyspace) => helpReply(keyspace, 'OBJECT', helpLines),
+  },
+  {
+    ...keyFacts,
+    name: 'object|idletime',
+    since: '2.2.3',
+    summary: 'Return the seconds since a key was last used.',
+    run: idletime,
+  },
+  {
+    ...keyFacts,
+    name: 'object|refcount',
+    since: '2.2.3',
+    summary: 'Return 1 for a key that exists: no two keys share a value.',
+    run: refcount,
   },
 ]);
 
-const objectContainer = register(objectCommands[0]!);
+export const objectCommand = containerRow(
+  {
+    name: 'object',
+    group: 'generic',
+    since: '2.2.3',
+    summary: 'Show how a value is encoded and used.',
+  },
+  subcommands,
+);

@@ -1,6 +1,14 @@
 // Builds rows of the command table (table.ts) from the fields that cannot be derived.
 
-import type { AclCategory, CommandFlag, CommandGroup, DataCommand } from './table.js';
+import {
+  type AclCategory,
+  type CommandFlag,
+  type CommandGroup,
+  containerRefusal,
+  type DataCommand,
+  findSubcommand,
+  register,
+} from './table.js';
 
 interface Fields extends Omit<DataCommand, 'categories' | 'tips' | 'subcommands'> {
   /** Default: `usualCategories`. */
@@ -10,23 +18,38 @@ interface Fields extends Omit<DataCommand, 'categories' | 'tips' | 'subcommands'
 }
 
 /** A row may leave out the shared fields, or override them. */
-type Row<Shared> = Omit<Fields, keyof Shared> &
-  Partial<Fields> & { readonly subcommands?: readonly Row<Shared>[] };
+type Row<Shared> = Omit<Fields, keyof Shared> & Partial<Fields>;
 
-/** `shared` has the fields that the rows and their subcommands have in common. */
+/** `shared` has the fields that the rows have in common. */
 export function commandRows<const Shared extends Partial<Fields>>(
   shared: Shared,
   rows: readonly NoInfer<Row<Shared>>[],
 ): readonly DataCommand[] {
-  return rows.map(({ subcommands, ...own }) => {
+  return rows.map((own) => {
     const fields = { ...shared, ...own } as Fields;
-    return {
-      categories: usualCategories(fields.group, fields.flags),
-      tips: [],
-      ...fields,
-      ...(subcommands && { subcommands: commandRows(shared, subcommands) }),
-    };
+    return { categories: usualCategories(fields.group, fields.flags), tips: [], ...fields };
   });
+}
+
+/** The row of a command such as XGROUP, which runs the subcommand that its arguments name. */
+export function containerRow(
+  own: Pick<DataCommand, 'name' | 'group' | 'since' | 'summary'> & Partial<DataCommand>,
+  subcommands: readonly DataCommand[],
+): DataCommand {
+  const row: DataCommand = {
+    arity: -2,
+    flags: [],
+    categories: ['@slow'],
+    keySpecs: [],
+    tips: [],
+    complexity: 'That of the subcommand',
+    run: (keyspace, args) =>
+      containerRefusal(container, args) ?? findSubcommand(container, args)!.run(keyspace, args),
+    subcommands,
+    ...own,
+  };
+  const container = register(row);
+  return row;
 }
 
 /** The ACL categories that follow from the group and the flags, in the order of Redis' reply. */
@@ -49,7 +72,7 @@ function usualCategories(group: CommandGroup, flags: readonly CommandFlag[]): Ac
   }
 }
 
-type InternalRow = Omit<Row<Record<'flags' | 'keySpecs' | 'group', unknown>>, 'subcommands'>;
+type InternalRow = Row<Record<'flags' | 'keySpecs' | 'group', unknown>>;
 
 /** A command that only leaders propose. By default it is a write that names no keys. */
 export function internalCommand(row: InternalRow): DataCommand {

@@ -7,9 +7,9 @@ import { coldEntries } from './commands/cold-entries.js';
 import { deletingCommands } from './commands/deleting.js';
 import { entryCommands } from './commands/entries.js';
 import { groupReadingCommands } from './commands/group-reading.js';
-import { groupCommands } from './commands/groups.js';
+import { groupCommand } from './commands/groups.js';
 import { idempotenceCommands } from './commands/idempotence.js';
-import { infoCommands } from './commands/info.js';
+import { infoCommand } from './commands/info.js';
 import { pendingCommands } from './commands/pending.js';
 import { readingCommands } from './commands/reading.js';
 import { releasingCommands } from './commands/releasing.js';
@@ -29,10 +29,10 @@ export const streamDefinition: CollectionDefinition<Stream> = {
   commands: [
     ...entryCommands,
     ...readingCommands,
-    ...groupCommands,
+    groupCommand,
     ...groupReadingCommands,
     ...pendingCommands,
-    ...infoCommands,
+    infoCommand,
     ...deletingCommands,
     ...releasingCommands,
     ...idempotenceCommands,

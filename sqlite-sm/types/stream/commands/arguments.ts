@@ -20,6 +20,10 @@ export const invalidId = errorReply('ERR Invalid stream ID specified as stream c
 const invalidStart = errorReply('ERR invalid start ID for the interval');
 const invalidEnd = errorReply('ERR invalid end ID for the interval');
 
+export function noGroupReply(group: Buffer, key: Buffer): ErrorReply {
+  return errorReply(`NOGROUP No such consumer group '${group}' for key name '${key}'`);
+}
+
 export const idsArgument: arg.Argument = arg.block(
   'ids',
   [arg.integer('numids'), arg.string('id', arg.multiple)],

@@ -14,15 +14,14 @@ import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
 import { eventsOfEach } from '../../../keyspace/command-api/event-rules.js';
 import { helpReply, wrongSubcommand } from '../../../keyspace/command-api/help.js';
-import { commandRows } from '../../../keyspace/command-api/rows.js';
-import { register, secondKey } from '../../../keyspace/command-api/table.js';
+import { commandRows, containerRow } from '../../../keyspace/command-api/rows.js';
+import { secondKey } from '../../../keyspace/command-api/table.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
 import { limitReadCount } from '../progress.js';
 import { type Stream, streamType } from '../stream.js';
 import { type Group, unknownCount } from '../stream-groups.js';
 import { parseId } from '../stream-ids.js';
-import { invalidId, parseAnyId } from './arguments.js';
-import { noGroupReply, runContainer } from './containers.js';
+import { invalidId, noGroupReply, parseAnyId } from './arguments.js';
 
 const noStream = errorReply(
   'ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use ' +
@@ -158,102 +157,99 @@ const newIdArgument: arg.Argument = arg.oneOf('id-selector', [
   { ...arg.token('$'), name: 'new-id' },
 ]);
 
-export const groupCommands = commandRows({ group: 'stream', applyVersion: 3 }, [
+const facts = { group: 'stream', applyVersion: 3 } as const;
+
+const subcommands = commandRows(facts, [
   {
-    name: 'xgroup',
-    arity: -2,
-    flags: [],
-    categories: ['@slow'],
+    name: 'xgroup|create',
+    arity: -5,
+    arguments: [
+      arg.key(),
+      arg.string('group'),
+      newIdArgument,
+      arg.token('MKSTREAM', arg.optional),
+      arg.integer('entries-read', { token: 'ENTRIESREAD', ...arg.optional }),
+    ],
+    flags: ['write', 'denyoom'],
+    keySpecs: [secondKey('RW', 'insert')],
+    since: '5.0.0',
+    summary: 'Add a consumer group to a stream.',
+    complexity: 'O(1)',
+    run: create,
+  },
+  {
+    name: 'xgroup|createconsumer',
+    arity: 5,
+    arguments: [arg.key(), arg.string('group'), arg.string('consumer')],
+    flags: ['write', 'denyoom'],
+    keySpecs: [secondKey('RW', 'insert')],
+    since: '6.2.0',
+    summary: 'Add a consumer to a consumer group.',
+    complexity: 'O(1)',
+    run: createConsumer,
+  },
+  {
+    name: 'xgroup|delconsumer',
+    arity: 5,
+    arguments: [arg.key(), arg.string('group'), arg.string('consumer')],
+    flags: ['write'],
+    keySpecs: [secondKey('RW', 'delete')],
+    since: '5.0.0',
+    summary: 'Delete a consumer, with what is pending for it.',
+    complexity: 'O(N) for N entries that are pending for it',
+    run: deleteConsumer,
+  },
+  {
+    name: 'xgroup|destroy',
+    arity: 4,
+    arguments: [arg.key(), arg.string('group')],
+    flags: ['write'],
+    keySpecs: [secondKey('RW', 'delete')],
+    since: '5.0.0',
+    summary: 'Delete a consumer group, with its consumers.',
+    complexity: 'O(N) for N entries that are pending in it',
+    run: destroy,
+  },
+  {
+    name: 'xgroup|help',
+    arity: 2,
+    flags: ['loading', 'stale'],
     keySpecs: [],
     since: '5.0.0',
-    summary: 'Make, change and delete consumer groups.',
-    complexity: 'That of the subcommand',
-    isLogged: true,
-    run: runContainer(() => container),
-    keyEvents: xgroupEvents,
-    subcommands: [
-      {
-        name: 'xgroup|create',
-        arity: -5,
-        arguments: [
-          arg.key(),
-          arg.string('group'),
-          newIdArgument,
-          arg.token('MKSTREAM', arg.optional),
-          arg.integer('entries-read', { token: 'ENTRIESREAD', ...arg.optional }),
-        ],
-        flags: ['write', 'denyoom'],
-        keySpecs: [secondKey('RW', 'insert')],
-        since: '5.0.0',
-        summary: 'Add a consumer group to a stream.',
-        complexity: 'O(1)',
-        run: create,
-      },
-      {
-        name: 'xgroup|createconsumer',
-        arity: 5,
-        arguments: [arg.key(), arg.string('group'), arg.string('consumer')],
-        flags: ['write', 'denyoom'],
-        keySpecs: [secondKey('RW', 'insert')],
-        since: '6.2.0',
-        summary: 'Add a consumer to a consumer group.',
-        complexity: 'O(1)',
-        run: createConsumer,
-      },
-      {
-        name: 'xgroup|delconsumer',
-        arity: 5,
-        arguments: [arg.key(), arg.string('group'), arg.string('consumer')],
-        flags: ['write'],
-        keySpecs: [secondKey('RW', 'delete')],
-        since: '5.0.0',
-        summary: 'Delete a consumer, with what is pending for it.',
-        complexity: 'O(N) for N entries that are pending for it',
-        run: deleteConsumer,
-      },
-      {
-        name: 'xgroup|destroy',
-        arity: 4,
-        arguments: [arg.key(), arg.string('group')],
-        flags: ['write'],
-        keySpecs: [secondKey('RW', 'delete')],
-        since: '5.0.0',
-        summary: 'Delete a consumer group, with its consumers.',
-        complexity: 'O(N) for N entries that are pending in it',
-        run: destroy,
-      },
-      {
-        name: 'xgroup|help',
-        arity: 2,
-        flags: ['loading', 'stale'],
-        keySpecs: [],
-        since: '5.0.0',
-        summary: 'Explain the subcommands.',
-        complexity: 'O(1)',
-        run: (keyspace) => helpReply(keyspace, 'XGROUP', helpLines),
-      },
-      {
-        name: 'xgroup|setid',
-        arity: -5,
-        arguments: [
-          arg.key(),
-          arg.string('group'),
-          newIdArgument,
-          arg.integer('entriesread', {
-            displayText: 'entries-read',
-            token: 'ENTRIESREAD',
-            ...arg.optional,
-          }),
-        ],
-        flags: ['write'],
-        keySpecs: [secondKey('RW', 'update')],
-        since: '5.0.0',
-        summary: 'Set the entry after which a consumer group goes on.',
-        complexity: 'O(1)',
-        run: setId,
-      },
+    summary: 'Explain the subcommands.',
+    complexity: 'O(1)',
+    run: (keyspace) => helpReply(keyspace, 'XGROUP', helpLines),
+  },
+  {
+    name: 'xgroup|setid',
+    arity: -5,
+    arguments: [
+      arg.key(),
+      arg.string('group'),
+      newIdArgument,
+      arg.integer('entriesread', {
+        displayText: 'entries-read',
+        token: 'ENTRIESREAD',
+        ...arg.optional,
+      }),
     ],
+    flags: ['write'],
+    keySpecs: [secondKey('RW', 'update')],
+    since: '5.0.0',
+    summary: 'Set the entry after which a consumer group goes on.',
+    complexity: 'O(1)',
+    run: setId,
   },
 ]);
 
-const container = register(groupCommands[0]!);
+export const groupCommand = containerRow(
+  {
+    ...facts,
+    name: 'xgroup',
+    since: '5.0.0',
+    summary: 'Make, change and delete consumer groups.',
+    isLogged: true,
+    keyEvents: xgroupEvents,
+  },
+  subcommands,
+);

@@ -7,8 +7,8 @@ import { parseInteger } from '../../../base/integers.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
 import { helpReply, wrongSubcommand } from '../../../keyspace/command-api/help.js';
-import { commandRows } from '../../../keyspace/command-api/rows.js';
-import { register, secondKey } from '../../../keyspace/command-api/table.js';
+import { commandRows, containerRow } from '../../../keyspace/command-api/rows.js';
+import { secondKey } from '../../../keyspace/command-api/table.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
 import { lagOf } from '../progress.js';
 import { type Stream, streamType } from '../stream.js';
@@ -20,8 +20,7 @@ import {
   unknownCount,
 } from '../stream-groups.js';
 import { formatId, idMin } from '../stream-ids.js';
-import { entryReply } from './arguments.js';
-import { noGroupReply, runContainer } from './containers.js';
+import { entryReply, noGroupReply } from './arguments.js';
 
 const helpLines = [
   'CONSUMERS <key> <group>',
@@ -184,66 +183,63 @@ function consumers(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   });
 }
 
-export const infoCommands = commandRows({ group: 'stream', applyVersion: 3, since: '5.0.0' }, [
+const facts = { group: 'stream', applyVersion: 3, since: '5.0.0' } as const;
+
+const subcommands = commandRows(facts, [
   {
-    name: 'xinfo',
-    arity: -2,
-    flags: [],
-    categories: ['@slow'],
+    name: 'xinfo|consumers',
+    arity: 4,
+    arguments: [arg.key(), arg.string('group')],
+    flags: ['readonly'],
+    keySpecs: [secondKey('RO', 'access')],
+    tips: ['nondeterministic_output'],
+    summary: 'Show what is pending for each consumer of a group.',
+    complexity: 'O(N) for N consumers',
+    run: consumers,
+  },
+  {
+    name: 'xinfo|groups',
+    arity: 3,
+    arguments: [arg.key()],
+    flags: ['readonly'],
+    keySpecs: [secondKey('RO', 'access')],
+    summary: 'Show how far each consumer group of a stream has come.',
+    complexity: 'O(N) for N consumers in all groups',
+    run: groups,
+  },
+  {
+    name: 'xinfo|help',
+    arity: 2,
+    flags: ['loading', 'stale'],
     keySpecs: [],
-    summary: 'Show streams, their consumer groups and consumers.',
-    complexity: 'That of the subcommand',
-    run: runContainer(() => container),
-    subcommands: [
-      {
-        name: 'xinfo|consumers',
-        arity: 4,
-        arguments: [arg.key(), arg.string('group')],
-        flags: ['readonly'],
-        keySpecs: [secondKey('RO', 'access')],
-        tips: ['nondeterministic_output'],
-        summary: 'Show what is pending for each consumer of a group.',
-        complexity: 'O(N) for N consumers',
-        run: consumers,
-      },
-      {
-        name: 'xinfo|groups',
-        arity: 3,
-        arguments: [arg.key()],
-        flags: ['readonly'],
-        keySpecs: [secondKey('RO', 'access')],
-        summary: 'Show how far each consumer group of a stream has come.',
-        complexity: 'O(N) for N consumers in all groups',
-        run: groups,
-      },
-      {
-        name: 'xinfo|help',
-        arity: 2,
-        flags: ['loading', 'stale'],
-        keySpecs: [],
-        summary: 'Explain the subcommands.',
-        complexity: 'O(1)',
-        run: (keyspace) => helpReply(keyspace, 'XINFO', helpLines),
-      },
-      {
-        name: 'xinfo|stream',
-        arity: -3,
-        arguments: [
-          arg.key(),
-          arg.block(
-            'full-block',
-            [arg.token('FULL'), arg.integer('count', { token: 'COUNT', ...arg.optional })],
-            arg.optional,
-          ),
-        ],
-        flags: ['readonly'],
-        keySpecs: [secondKey('RO', 'access')],
-        summary: 'Show a stream; with FULL, also its entries and all about its groups.',
-        complexity: 'O(1); with FULL, O(N) for N things shown',
-        run: stream,
-      },
+    summary: 'Explain the subcommands.',
+    complexity: 'O(1)',
+    run: (keyspace) => helpReply(keyspace, 'XINFO', helpLines),
+  },
+  {
+    name: 'xinfo|stream',
+    arity: -3,
+    arguments: [
+      arg.key(),
+      arg.block(
+        'full-block',
+        [arg.token('FULL'), arg.integer('count', { token: 'COUNT', ...arg.optional })],
+        arg.optional,
+      ),
     ],
+    flags: ['readonly'],
+    keySpecs: [secondKey('RO', 'access')],
+    summary: 'Show a stream; with FULL, also its entries and all about its groups.',
+    complexity: 'O(1); with FULL, O(N) for N things shown',
+    run: stream,
   },
 ]);
 
-const container = register(infoCommands[0]!);
+export const infoCommand = containerRow(
+  {
+    ...facts,
+    name: 'xinfo',
+    summary: 'Show streams, their consumer groups and consumers.',
+  },
+  subcommands,
+);
