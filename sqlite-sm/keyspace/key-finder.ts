@@ -33,7 +33,7 @@ import { type DatabaseChanges, Databases } from './databases.js';
 import type { RunningCapture } from './feed-hooks.js';
 import { OwnedSlots } from './group-state/owned-slots.js';
 import { SlotMoves } from './group-state/slot-moves.js';
-import type { KeyLength } from './key-head.js';
+import type { KeyHead, KeyLength } from './key-head.js';
 import { KeyspaceCounts } from './keyspace-counts.js';
 import type { PropagationHooks } from './propagation-hooks.js';
 
@@ -203,11 +203,7 @@ export class KeyFinder {
     if (name !== undefined && !this.needsNewerStamp) this.onMiss(this.db, name);
   }
 
-  headOf<Detail>(
-    keys: Keys,
-    entry: number,
-    detail: Detail,
-  ): readonly [number, number, number, number | null, Detail, number] {
+  headOf<Detail>(keys: Keys, entry: number, detail: Detail): KeyHead<Detail> {
     return [
       keys.entries.id(entry),
       keys.slot(entry),

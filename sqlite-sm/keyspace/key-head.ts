@@ -7,34 +7,20 @@ import type { Buffer } from 'node:buffer';
  * The facts about a key, without its value. The expiry is rounded beyond 2^53: see
  * `Keyspace.expiryOf`. The last column is for the keyspace, and valid until the key is removed.
  */
-export type KeyHead = readonly [
+export type KeyHead<Detail = unknown> = readonly [
   id: number,
   slot: number,
   type: number,
   expiresMs: number | null,
-  detail: unknown,
+  detail: Detail,
   entry: number,
 ];
 
 /** A head and the value. */
-export type KeyRow = readonly [
-  id: number,
-  slot: number,
-  type: number,
-  expiresMs: number | null,
-  value: Buffer | null,
-  entry: number,
-];
+export type KeyRow = KeyHead<Buffer | null>;
 
 /** A head and the length of the value in bytes. */
-export type KeyLength = readonly [
-  id: number,
-  slot: number,
-  type: number,
-  expiresMs: number | null,
-  length: number | null,
-  entry: number,
-];
+export type KeyLength = KeyHead<number | null>;
 
 export const typeColumn = 2;
 export const expiryColumn = 3;

@@ -4,17 +4,14 @@
 // their order. Only other elements are sorted to be visited, and a packed stream has few of them.
 
 import { compareName } from '../../base/bytes.js';
+import type { Element } from '../../base/element.js';
 import type { NamedElements } from '../../keyspace/containers/named-elements.js';
 
 /** A stream with more elements besides its entries gets an index. */
 export const packedOthersMax = 64;
 
-export interface PartedElement {
-  readonly name: Uint8Array;
-  readonly value: Uint8Array | undefined;
-  /** The part. */
-  readonly detail: number | undefined;
-}
+/** Its detail is the part. */
+export type PartedElement = Omit<Element, 'number'>;
 
 /** How many elements come before this name of a part. */
 export function rankOf(elements: NamedElements, part: number, name: Uint8Array): number {

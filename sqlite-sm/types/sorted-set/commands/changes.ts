@@ -23,23 +23,8 @@ const notCompatible = (options: string): ErrorReply =>
 const oneIncrement = errorReply('ERR INCR option supports a single increment-element pair');
 const notANumber = errorReply('ERR resulting score is not a number (NaN)');
 
-interface AddOptions {
-  nx: boolean;
-  xx: boolean;
-  gt: boolean;
-  lt: boolean;
-  ch: boolean;
-  incr: boolean;
-}
-
-export const noOptions: AddOptions = {
-  nx: false,
-  xx: false,
-  gt: false,
-  lt: false,
-  ch: false,
-  incr: false,
-};
+export const noOptions = { nx: false, xx: false, gt: false, lt: false, ch: false, incr: false };
+type AddOptions = typeof noOptions;
 const optionNames = Object.keys(noOptions) as (keyof AddOptions)[];
 
 function zadd(keyspace: Keyspace, args: readonly Buffer[]): Reply {
