@@ -56,9 +56,7 @@ export class PackedElements {
   /** The number of the element at the cursor. */
   number = 0;
   nameStart = 0;
-  nameLength = 0;
   valueStart = 0;
-  valueLength = 0;
   #hasDetail = false;
 
   constructor(data: CollectionData, layout: PackedLayout) {
@@ -122,9 +120,7 @@ export class PackedElements {
     if (hasValues) at += sizeOfLength(valueLength);
     if (this.#hasDetail) at += detailBytes;
     this.nameStart = at;
-    this.nameLength = nameLength;
     this.valueStart = at + nameLength;
-    this.valueLength = valueLength;
     this.#nextAt = this.valueStart + valueLength;
     this.#walked++;
     return true;

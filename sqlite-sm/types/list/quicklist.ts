@@ -34,12 +34,9 @@ import { ListNodes, type SavedBytes } from '../../memory/list-nodes.js';
 import {
   elementByteLength,
   elementEnd,
-  type OnElement,
   packElement,
   readElement,
   seekElement,
-  walkBackwards,
-  walkForwards,
   writeElement,
 } from '../../memory/listpack.js';
 import { ListNode } from '../../memory/node-sequence.js';
@@ -168,12 +165,6 @@ export class Quicklist implements Large {
       const { bytes, start, end } = nodes.locate(nodes.at(next));
       isGoingOn = onElements(bytes, start, end);
     }
-  }
-
-  /** As `walkBlocks`, one by one. */
-  walk(index: number, isBackwards: boolean, onElement: OnElement): void {
-    const walk = isBackwards ? walkBackwards : walkForwards;
-    this.walkBlocks(index, isBackwards, (bytes, start, end) => walk(bytes, start, end, onElement));
   }
 
   // ---------------------------------------------------------------------------- ends

@@ -1,10 +1,23 @@
 import assert from 'node:assert/strict';
 import type { RowLog } from '../../../sqlite-sm/memory/element-block.js';
-import { readElement } from '../../../sqlite-sm/memory/listpack.js';
+import {
+  type OnElement,
+  readElement,
+  walkBackwards,
+  walkForwards,
+} from '../../../sqlite-sm/memory/listpack.js';
 import { Undo } from '../../../sqlite-sm/memory/undo.js';
 import { Quicklist } from '../../../sqlite-sm/types/list/quicklist.js';
 import { SeededRandom } from '../machine-fixture.js';
 import { randomElement } from './random-element.js';
+
+/** As `walkBlocks`, one by one. */
+function walk(list: Quicklist, index: number, isBackwards: boolean, onElement: OnElement): void {
+  const walkBlock = isBackwards ? walkBackwards : walkForwards;
+  list.walkBlocks(index, isBackwards, (bytes, start, end) =>
+    walkBlock(bytes, start, end, onElement),
+  );
+}
 
 /** A list, an array that must be the same, and the rows of a file that follows. */
 class Fixture implements RowLog {
@@ -52,7 +65,7 @@ class Fixture implements RowLog {
   check(): void {
     assert.equal(this.list.length, this.model.length);
     const found: Buffer[] = [];
-    this.list.walk(0, false, (bytes, start) => found.push(readElement(bytes, start)) > 0);
+    walk(this.list, 0, false, (bytes, start) => found.push(readElement(bytes, start)) > 0);
     assertSame(found, this.model);
     const rows = [...this.#rows].sort(([a], [b]) => a - b);
     assertSame(
@@ -152,7 +165,7 @@ describe('Quicklist', () => {
       const found: string[] = [];
       const collect = (bytes: Buffer, start: number): boolean =>
         found.push(readElement(bytes, start).toString()) < 300;
-      list.walk(index, true, collect);
+      walk(list, index, true, collect);
       assert.deepEqual(found, texts.slice(Math.max(0, index - 299), index + 1).reverse());
     }
   });
