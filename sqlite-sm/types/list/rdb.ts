@@ -8,12 +8,7 @@ import { PlainTexts, type Texts } from '../../rdb/texts.js';
 import { valueTypes } from '../../rdb/value-types.js';
 import type { RdbWriter } from '../../rdb/writer.js';
 import { ZiplistTexts } from '../../rdb/ziplist-texts.js';
-import {
-  type ExportedValue,
-  type ExportSource,
-  exportCounted,
-  StoredElements,
-} from '../shared/export.js';
+import { exportCounted } from '../shared/export.js';
 import { assertElements, type ValueReader } from '../shared/value-reader.js';
 import { type List, listType } from './list.js';
 
@@ -72,8 +67,8 @@ export function dumpList(writer: RdbWriter, list: List): number {
   return firstVersions.keys;
 }
 
-export function exportLists({ database }: ExportSource): (collection: number) => ExportedValue {
-  const elements = new StoredElements<[item: Buffer]>(database, listType.code);
-  const form = { rdbType: valueTypes.list, version: firstVersions.keys };
-  return exportCounted(elements, form, (writer, [item]) => writer.string(item));
-}
+export const exportLists = exportCounted<[item: Buffer]>(
+  listType.code,
+  { rdbType: valueTypes.list, version: firstVersions.keys },
+  (writer, [item]) => writer.string(item),
+);

@@ -6,12 +6,7 @@ import { IntsetTexts } from '../../rdb/intset-texts.js';
 import { PlainTexts, type Texts } from '../../rdb/texts.js';
 import { valueTypes } from '../../rdb/value-types.js';
 import type { RdbWriter } from '../../rdb/writer.js';
-import {
-  type ExportedValue,
-  type ExportSource,
-  exportCounted,
-  StoredElements,
-} from '../shared/export.js';
+import { exportCounted } from '../shared/export.js';
 import { assertElements, assertNew, type ValueReader } from '../shared/value-reader.js';
 import { type PlainSet, setType } from './set.js';
 
@@ -40,8 +35,8 @@ export function dumpSet(writer: RdbWriter, set: PlainSet): number {
   return firstVersions.keys;
 }
 
-export function exportSets({ database }: ExportSource): (collection: number) => ExportedValue {
-  const elements = new StoredElements<[member: Buffer]>(database, setType.code);
-  const form = { rdbType: valueTypes.set, version: firstVersions.keys };
-  return exportCounted(elements, form, (writer, [member]) => writer.string(member));
-}
+export const exportSets = exportCounted<[member: Buffer]>(
+  setType.code,
+  { rdbType: valueTypes.set, version: firstVersions.keys },
+  (writer, [member]) => writer.string(member),
+);

@@ -66,16 +66,19 @@ export class StoredElements<Row extends readonly unknown[]> {
 
 /** An exporter for a form that has a count, and then one element after the other. */
 export function exportCounted<Row extends readonly unknown[]>(
-  elements: StoredElements<Row>,
+  typeCode: number,
   form: Pick<ExportedValue, 'rdbType' | 'version'>,
   writeRow: (writer: RdbWriter, row: Row) => void,
-): (collection: number) => ExportedValue {
-  return (collection) => ({
-    rdbType: form.rdbType,
-    version: form.version,
-    *write(writer) {
-      writer.unsigned(elements.count(collection));
-      for (const row of elements.rows(collection)) yield writeRow(writer, row);
-    },
-  });
+): (source: ExportSource) => (collection: number) => ExportedValue {
+  return ({ database }) => {
+    const elements = new StoredElements<Row>(database, typeCode);
+    return (collection) => ({
+      rdbType: form.rdbType,
+      version: form.version,
+      *write(writer) {
+        writer.unsigned(elements.count(collection));
+        for (const row of elements.rows(collection)) yield writeRow(writer, row);
+      },
+    });
+  };
 }

@@ -7,12 +7,7 @@ import { MalformedRdbError } from '../../rdb/rdb-errors.js';
 import { valueTypes } from '../../rdb/value-types.js';
 import type { RdbWriter } from '../../rdb/writer.js';
 import { ZiplistTexts } from '../../rdb/ziplist-texts.js';
-import {
-  type ExportedValue,
-  type ExportSource,
-  exportCounted,
-  StoredElements,
-} from '../shared/export.js';
+import { exportCounted } from '../shared/export.js';
 import { assertElements, assertNew, type ValueReader } from '../shared/value-reader.js';
 import { type SortedSet, sortedSetType } from './sorted-set.js';
 
@@ -59,16 +54,11 @@ export function dumpSortedSet(writer: RdbWriter, set: SortedSet): number {
   return firstVersions.sortedSets;
 }
 
-export function exportSortedSets({
-  database,
-}: ExportSource): (collection: number) => ExportedValue {
-  const elements = new StoredElements<[member: Buffer, score: number]>(
-    database,
-    sortedSetType.code,
-  );
-  const form = { rdbType: valueTypes.sortedSet, version: firstVersions.sortedSets };
-  return exportCounted(elements, form, (writer, [member, score]) => {
+export const exportSortedSets = exportCounted<[member: Buffer, score: number]>(
+  sortedSetType.code,
+  { rdbType: valueTypes.sortedSet, version: firstVersions.sortedSets },
+  (writer, [member, score]) => {
     writer.string(member);
     writer.double(score);
-  });
-}
+  },
+);
