@@ -27,11 +27,9 @@ import { findDuplicate } from './function-refusals.js';
 import {
   divideArguments,
   keysAndArguments,
-  readFlags,
-  readKeys,
+  readingFacts,
   scriptFacts,
-  writeFlags,
-  writtenKeysWithNotes,
+  writingFacts,
 } from './scripts.js';
 
 const functionNotFound = errorReply('ERR Function not found');
@@ -154,38 +152,36 @@ function stats({ libraries: store }: Keyspace): Reply {
 
 // ------------------------------------------------------------------------------ table
 
-const callFacts = {
-  arity: -3,
-  runsScripts: true,
-  arguments: [arg.string('function'), ...keysAndArguments],
+const facts = {
+  ...scriptFacts,
   since: '7.0.0',
+  complexity: 'O(N) for N functions in all libraries',
+} as const;
+
+const callFacts = {
+  arguments: [arg.string('function'), ...keysAndArguments],
   complexity: 'That of the function',
 } as const;
 
 const changeFacts = {
   flags: ['noscript', 'write'],
   tips: ['request_policy:all_shards', 'response_policy:all_succeeded'],
-  since: '7.0.0',
 } as const;
 
-export const functionCommands = commandRows(scriptFacts, [
+export const functionCommands = commandRows(facts, [
   {
+    ...writingFacts,
     ...callFacts,
     name: 'fcall',
-    flags: writeFlags,
-    isLogged: true,
-    keySpecs: [writtenKeysWithNotes],
     summary: 'Call a function.',
     run: call(false),
   },
   {
+    ...readingFacts,
     ...callFacts,
     name: 'fcall_ro',
-    flags: readFlags,
-    keySpecs: [readKeys],
     summary: 'Call a function that only reads.',
     run: call(true),
-    isLocal: true,
   },
   {
     ...changeFacts,
@@ -193,17 +189,13 @@ export const functionCommands = commandRows(scriptFacts, [
     arity: 3,
     arguments: [arg.string('library-name')],
     summary: 'Delete a library with its functions.',
-    complexity: 'O(N) for N functions in all libraries',
     run: remove,
   },
   {
     name: 'function|dump',
     arity: 2,
-    arguments: [],
     flags: ['noscript'],
-    since: '7.0.0',
     summary: 'Return all libraries as bytes that FUNCTION RESTORE takes.',
-    complexity: 'O(N) for N functions in all libraries',
     run: dump,
   },
   {
@@ -212,7 +204,6 @@ export const functionCommands = commandRows(scriptFacts, [
     arity: -2,
     arguments: [arg.oneOfTokens('flush-type', ['ASYNC', 'SYNC'], arg.optional)],
     summary: 'Delete all libraries.',
-    complexity: 'O(N) for N functions in all libraries',
     run: flush,
   },
   {
@@ -224,9 +215,7 @@ export const functionCommands = commandRows(scriptFacts, [
     ],
     flags: ['noscript'],
     tips: ['nondeterministic_output_order'],
-    since: '7.0.0',
     summary: 'List the libraries with their functions.',
-    complexity: 'O(N) for N functions in all libraries',
     run: list,
   },
   {
@@ -236,7 +225,6 @@ export const functionCommands = commandRows(scriptFacts, [
     arguments: [arg.token('REPLACE', arg.optional), arg.string('function-code')],
     flags: ['noscript', 'write', 'denyoom'],
     summary: 'Add a library, or replace the one that has its name.',
-    complexity: 'O(N) for N functions in all libraries',
     run: load,
   },
   {
@@ -249,7 +237,6 @@ export const functionCommands = commandRows(scriptFacts, [
     ],
     flags: ['noscript', 'write', 'denyoom'],
     summary: 'Add the libraries that FUNCTION DUMP has returned.',
-    complexity: 'O(N) for N functions in all libraries',
     applyVersionFor: (args) => applyVersionOfPayload(args[2]),
     run: restore,
   },
@@ -258,7 +245,6 @@ export const functionCommands = commandRows(scriptFacts, [
     arity: 2,
     flags: ['noscript', 'allow_busy'],
     tips: ['nondeterministic_output', 'request_policy:all_shards', 'response_policy:special'],
-    since: '7.0.0',
     summary: 'Count the libraries and their functions.',
     complexity: 'O(1)',
     run: stats,

@@ -81,23 +81,26 @@ const evaluationFacts = {
   complexity: 'That of the script',
 } as const;
 
-export const writeFlags = ['noscript', 'stale', 'skip_monitor', 'no_mandatory_keys'] as const;
-export const readFlags = [
-  'noscript',
-  'readonly',
-  'stale',
-  'skip_monitor',
-  'no_mandatory_keys',
-] as const;
 const writtenKeys = countedKeys(2, 'RW', 'access', 'update');
-export const writtenKeysWithNotes = {
-  ...writtenKeys,
-  notes: 'What the code does with the keys is not known before it runs',
-};
-export const readKeys = {
-  ...countedKeys(2, 'RO', 'access'),
-  notes: 'What the code reads of the keys is not known before it runs',
-};
+const readKeys = countedKeys(2, 'RO', 'access');
+
+/** For the commands that run code which may write. */
+export const writingFacts = {
+  ...evaluationFacts,
+  flags: ['noscript', 'stale', 'skip_monitor', 'no_mandatory_keys'],
+  keySpecs: [
+    { ...writtenKeys, notes: 'What the code does with the keys is not known before it runs' },
+  ],
+  isLogged: true,
+} as const;
+
+/** For their variants that only read. */
+export const readingFacts = {
+  ...evaluationFacts,
+  flags: ['noscript', 'readonly', 'stale', 'skip_monitor', 'no_mandatory_keys'],
+  keySpecs: [{ ...readKeys, notes: 'What the code reads of the keys is not known before it runs' }],
+  isLocal: true,
+} as const;
 
 export const keysAndArguments = [
   arg.integer('numkeys'),
@@ -107,48 +110,38 @@ export const keysAndArguments = [
 
 export const scriptCommands = commandRows(scriptFacts, [
   {
-    ...evaluationFacts,
+    ...writingFacts,
     name: 'eval',
     arguments: [arg.string('script'), ...keysAndArguments],
-    flags: writeFlags,
-    isLogged: true,
-    keySpecs: [writtenKeysWithNotes],
     since: '2.6.0',
     summary: 'Run a Lua script.',
     run: evaluate(false, false),
   },
   {
-    ...evaluationFacts,
+    ...readingFacts,
     name: 'eval_ro',
     arguments: [arg.string('script'), ...keysAndArguments],
-    flags: readFlags,
-    keySpecs: [readKeys],
     since: '7.0.0',
     summary: 'Run a Lua script that only reads.',
     run: evaluate(false, true),
-    isLocal: true,
   },
   {
-    ...evaluationFacts,
+    ...writingFacts,
     name: 'evalsha',
     arguments: [arg.string('sha1'), ...keysAndArguments],
-    flags: writeFlags,
-    isLogged: true,
     keySpecs: [writtenKeys],
     since: '2.6.0',
     summary: 'Run a known Lua script, given by its SHA-1.',
     run: evaluate(true, false),
   },
   {
-    ...evaluationFacts,
+    ...readingFacts,
     name: 'evalsha_ro',
     arguments: [arg.string('sha1'), ...keysAndArguments],
-    flags: readFlags,
-    keySpecs: [countedKeys(2, 'RO', 'access')],
+    keySpecs: [readKeys],
     since: '7.0.0',
     summary: 'Run a known Lua script that only reads, given by its SHA-1.',
     run: evaluate(true, true),
-    isLocal: true,
   },
   {
     name: 'script|exists',
