@@ -107,48 +107,38 @@ const actions: Readonly<Record<string, (calls: ScriptCalls, args: readonly Buffe
   wait: (_, args) => wait(args),
 };
 
+interface ScriptContext {
+  readonly keyspace: Keyspace;
+  readonly commands: CommandTable;
+  readonly described: ScriptedCommands;
+  readonly budget: ScriptBudget;
+  readonly isReadonly: boolean;
+  /** It says so in its first line. */
+  readonly mayExceedMaxmemory: boolean;
+  /** Undefined: one who may do everything. */
+  readonly user: LimitedUser | undefined;
+  readonly onRefusal: (refusal: Refusal) => void;
+  readonly observer: ScriptObserver | undefined;
+}
+
 export class ScriptCalls {
   readonly keyspace: Keyspace;
   /** To be sent when the script has succeeded. */
   readonly messages: ScriptMessage[] = [];
   /** The protocol of the replies that the script gets. */
   protocol: ProtocolVersion = 2;
-  readonly #commands: CommandTable;
-  readonly #described: ScriptedCommands;
+  readonly #context: ScriptContext;
   readonly #budget: ScriptBudget;
   readonly #heap: Heap;
-  readonly #isReadonly: boolean;
-  readonly #mayExceedMaxmemory: boolean;
-  readonly #user: LimitedUser | undefined;
-  readonly #onRefusal: (refusal: Refusal) => void;
-  readonly #observer: ScriptObserver | undefined;
   #hasWritten = false;
   /** The keys of the writes so far, by database. */
   readonly #writtenKeys: Buffer[][] = [];
 
-  constructor(options: {
-    readonly keyspace: Keyspace;
-    readonly commands: CommandTable;
-    readonly described: ScriptedCommands;
-    readonly budget: ScriptBudget;
-    readonly isReadonly: boolean;
-    /** It says so in its first line. */
-    readonly mayExceedMaxmemory: boolean;
-    /** Undefined: one who may do everything. */
-    readonly user: LimitedUser | undefined;
-    readonly onRefusal: (refusal: Refusal) => void;
-    readonly observer: ScriptObserver | undefined;
-  }) {
-    this.keyspace = options.keyspace;
-    this.#commands = options.commands;
-    this.#described = options.described;
-    this.#budget = options.budget;
-    this.#heap = options.budget.heap;
-    this.#isReadonly = options.isReadonly;
-    this.#mayExceedMaxmemory = options.mayExceedMaxmemory;
-    this.#user = options.user;
-    this.#observer = options.observer;
-    this.#onRefusal = options.onRefusal;
+  constructor(context: ScriptContext) {
+    this.keyspace = context.keyspace;
+    this.#context = context;
+    this.#budget = context.budget;
+    this.#heap = context.budget.heap;
   }
 
   /** `given` has at least a name. */
@@ -166,7 +156,7 @@ export class ScriptCalls {
 
   /** Undefined when it is no data command. */
   #find([name, second]: readonly Buffer[]): Command | undefined {
-    const command = this.#commands.find(name as Buffer);
+    const command = this.#context.commands.find(name as Buffer);
     // Older versions refuse these like the other commands of search.
     if (command?.module === 'search' && !this.keyspace.features.suggestions) return undefined;
     if (command !== undefined && !command.name.includes('|')) return command;
@@ -175,7 +165,7 @@ export class ScriptCalls {
     const isInternal = /^holt$/i.test(container) && this.keyspace.features.hiddenInternalCommands;
     // MEMORY USAGE is a command of its own.
     if (isInternal) return undefined;
-    const found = this.#commands.find(Buffer.from(`${container}|${second ?? ''}`));
+    const found = this.#context.commands.find(Buffer.from(`${container}|${second ?? ''}`));
     // Without that feature, scripts must find only the internal commands of older releases.
     const isNewer =
       found?.name.startsWith('holt|') && featuresAt(found.applyVersion ?? 1).moduleTypes;
@@ -202,7 +192,7 @@ export class ScriptCalls {
     if (command === undefined && !commandsOfClients.has(name)) return 'unknown';
     const fits = data ? arityFits(data, args.length) : own === undefined || fitsOwn(own, args);
     if (!fits && this.keyspace.features.redis88Scripts) return 'wrongArity';
-    const user = this.#user;
+    const { user } = this.#context;
     if (user === undefined) return true;
     // No script can call it.
     if (command === undefined || data?.isScript === true) return false;
@@ -217,12 +207,12 @@ export class ScriptCalls {
     data: Command | undefined,
     args: readonly Buffer[],
   ): ErrorReply | undefined {
-    const user = this.#user;
+    const { user } = this.#context;
     if (user === undefined) return undefined;
     this.#spendForCheck(user, data, args);
     const refusal = user.refusalOf(command, args, this.keyspace.db);
     if (refusal === undefined) return undefined;
-    this.#onRefusal(refusal);
+    this.#context.onRefusal(refusal);
     return user.replyTo(refusal);
   }
 
@@ -302,7 +292,7 @@ export class ScriptCalls {
     if (refusal !== undefined) return refusal;
     const refused = this.#refuseUser(command, command, args);
     if (refused !== undefined) return refused;
-    if (this.#isReadonly && command.isWrite) return readonlyScript;
+    if (this.#context.isReadonly && command.isWrite) return readonlyScript;
     const { state: importState } = keyspace.importMode;
     if (command.isWrite && importState !== undefined) return importRefusal(importState);
     const isDeclaredOnly = keyspace.declared !== undefined;
@@ -313,7 +303,7 @@ export class ScriptCalls {
     if (command.isWrite) this.#hasWritten = true;
     const keys = commandKeys(command, args);
     this.#budget.useKeys(keys);
-    this.#observer?.onCall(command, args, keys);
+    this.#context.observer?.onCall(command, args, keys);
     if (isDeclaredOnly && keys.length === 0) return undeclaredKey;
     const partial = keys.length === 0 ? refusalOfPartialView(keyspace, command) : undefined;
     if (partial !== undefined) return partial;
@@ -352,7 +342,7 @@ export class ScriptCalls {
     const { shortage } = this.keyspace;
     if (shortage === shortages.everything) return noSpace;
     const isRefused =
-      shortage === shortages.maxmemory && !this.#mayExceedMaxmemory && !this.#hasWritten;
+      shortage === shortages.maxmemory && !this.#context.mayExceedMaxmemory && !this.#hasWritten;
     return isRefused ? beyondMaxmemory : undefined;
   }
 
@@ -367,7 +357,7 @@ export class ScriptCalls {
 
   /** How many clients get it is not the same on every replica, so a script is told that none do. */
   publish([, channel, text]: readonly Buffer[], isSharded: boolean): Reply {
-    if (this.#isReadonly) return readonlyScript;
+    if (this.#context.isReadonly) return readonlyScript;
     this.#budget.keep([channel as Buffer, text as Buffer]);
     this.messages.push({ channel: channel as Buffer, text: text as Buffer, isSharded });
     return 0;
@@ -375,17 +365,18 @@ export class ScriptCalls {
 
   info(args: readonly Buffer[]): Reply {
     this.#heap.spend(callPrices.allSlots);
-    this.#observer?.onInfo(args);
+    this.#context.observer?.onInfo(args);
     return info(this.keyspace, args);
   }
 
   describe(args: readonly Buffer[]): Reply {
     // Commands that came later must not raise the price in old entries.
     const version = Math.max(this.keyspace.applyVersion, featureVersions.commandInfoPrice);
-    const known = this.#commands.commands.filter(({ applyVersion = 1 }) => applyVersion <= version);
+    const { commands, described } = this.#context;
+    const known = commands.commands.filter(({ applyVersion = 1 }) => applyVersion <= version);
     const count = args.length > 2 ? args.length - 2 : known.length;
     this.#heap.spend(luaPrices.describedCommand * count);
-    return this.#described.describe(this.keyspace, args) ?? unknownCommand;
+    return described.describe(this.keyspace, args) ?? unknownCommand;
   }
 
   select(text: Buffer): Reply {
