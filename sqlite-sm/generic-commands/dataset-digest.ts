@@ -25,24 +25,15 @@ const changeStepsMax = 10 * stepsOfSlice;
 /** The same for the cold values of such keys that are not digested yet. */
 const frozenBytesMax = 128 * 1024 * 1024;
 
-/**
- * With `value` as it is now, whatever changes later; a small one is valid until the next change.
- */
-function digestedKey(keyspace: Keyspace, keys: Keys, entry: number): DigestedKey {
-  const type = keys.type(entry);
-  const common = {
-    hasExpiry: keys.expiresMs(entry) !== null,
-    stampMs: keyspace.stampMs,
-  };
-  if (type !== stringType) {
-    const { collections } = keyspace;
+/** The value as it is now, whatever changes later; a small one is valid until the next change. */
+function presentValue({ collections }: Keyspace, keys: Keys, entry: number): DigestedKey['value'] {
+  if (keys.type(entry) !== stringType) {
     const present = collections.at(keys, entry);
-    const value = present.data.large === undefined ? present : collections.keep(keys, entry);
-    return { ...common, value };
+    return present.data.large === undefined ? present : collections.keep(keys, entry);
   }
   const large = keys.blocks.largeMemory(entry);
   if (large !== undefined) large.isShown = true;
-  return { ...common, value: keys.blocks.peekValue(entry) };
+  return keys.blocks.peekValue(entry);
 }
 
 /** Whether the value changes with its key, and has to be read at once. */
@@ -204,7 +195,9 @@ export class DatasetDigest implements KeyObserver {
 
   #readKey(db: number, keys: Keys, entry: number): number {
     const name = keys.blocks.name(entry);
-    const key = { ...digestedKey(this.#keyspace, keys, entry), name, stampMs: this.#stampMs };
+    const hasExpiry = keys.expiresMs(entry) !== null;
+    const value = presentValue(this.#keyspace, keys, entry);
+    const key = { name, hasExpiry, value, stampMs: this.#stampMs };
     const digest = new KeyDigest(key);
     if (!isPrompt(key)) {
       this.#kept.push({ db, digest });
