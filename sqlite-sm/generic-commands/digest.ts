@@ -157,37 +157,35 @@ class ValueDigestRead extends FetchingRead {
   }
 }
 
-function refuse(): Reply {
-  return inEntry;
-}
+const facts = {
+  flags: ['readonly', 'noscript'],
+  categories: ['@read', '@slow', '@dangerous'],
+  group: 'server',
+  applyVersion: 4,
+  run: () => inEntry,
+} as const;
 
-export const digestCommands = commandRows({ group: 'server', applyVersion: 4 }, [
+export const digestCommands = commandRows(facts, [
   {
     name: 'debug|digest',
     // A client gives no arguments.
     arity: -2,
-    flags: ['readonly', 'noscript'],
-    categories: ['@read', '@slow', '@dangerous'],
     keySpecs: [],
     tips: ['request_policy:all_shards', 'response_policy:special'],
     since: '1.0.0',
     summary: 'Return a digest of all keys, which is the same for the same data.',
     complexity: 'O(N) for N elements in all keys',
-    run: refuse,
     begin: (args) => new DigestRead(args.length > 2),
   },
   {
     name: 'debug|digest-value',
     arity: -3,
     arguments: [arg.key('key', arg.multiple)],
-    flags: ['readonly', 'noscript'],
-    categories: ['@read', '@slow', '@dangerous'],
     keySpecs: [{ flags: ['RO'], beginIndex: 2, lastKey: -1, keyStep: 1, limit: 0 }],
     tips: ['request_policy:multi_shard'],
     since: '5.0.0',
     summary: 'Return a digest of each value.',
     complexity: 'O(N) for N elements in these keys',
-    run: refuse,
     begin: (args) => new ValueDigestRead(args.slice(2)),
   },
 ]);

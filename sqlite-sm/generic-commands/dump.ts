@@ -12,7 +12,7 @@ import { type DataCommand, firstKey } from '../keyspace/command-api/table.js';
 import type { Collection } from '../keyspace/containers/collection-type.js';
 import type { KeyHead } from '../keyspace/key-head.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
-import type { MeasuredUses } from '../memory/access-clock.js';
+import { frequencyMax, type MeasuredUses } from '../memory/access-clock.js';
 import type { Expiry } from '../memory/entries.js';
 import {
   applyVersionOfPayload,
@@ -32,8 +32,6 @@ const invalidIdleTime = errorReply('ERR Invalid IDLETIME value, must be >= 0');
 const invalidFrequency = errorReply('ERR Invalid FREQ value, must be >= 0 and <= 255');
 const badFormat = errorReply('ERR Bad data format');
 const tooLarge = errorReply('ERR The value is larger than 512 MiB, which is the most for a string');
-
-const frequencyMax = 255;
 
 function checksummed({ budget }: Keyspace, payload: Buffer): Buffer {
   budget.spend(budget.prices.checksumByte * payload.length);
@@ -176,7 +174,6 @@ const restoreFacts = {
   flags: ['write', 'denyoom'],
   categories: ['@keyspace', '@write', '@slow', '@dangerous'],
   keySpecs: [firstKey('OW', 'update')],
-  applyVersion: 3,
   applyVersionFor: ([, , , payload]) =>
     Math.max(
       applyVersionOfPayload(payload),
@@ -187,7 +184,7 @@ const restoreFacts = {
   keyEvents: restoreEvents,
 } as const satisfies Partial<DataCommand>;
 
-export const dumpCommands = commandRows({ group: 'generic' }, [
+export const dumpCommands = commandRows({ group: 'generic', applyVersion: 3 }, [
   {
     name: 'dump',
     arity: 2,
@@ -195,7 +192,6 @@ export const dumpCommands = commandRows({ group: 'generic' }, [
     flags: ['readonly'],
     keySpecs: [firstKey('RO', 'access')],
     tips: ['nondeterministic_output'],
-    applyVersion: 3,
     since: '2.6.0',
     summary: 'Return a value as bytes that RESTORE takes.',
     complexity: 'O(N) for N bytes or elements',

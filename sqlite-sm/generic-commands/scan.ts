@@ -108,33 +108,34 @@ export function wantedNames(
   return names;
 }
 
-export const scanCommands = commandRows({ group: 'generic' }, [
+const facts = {
+  group: 'generic',
+  flags: ['readonly'],
+  keySpecs: [],
+  concernsDatabase: true,
+} as const;
+
+export const scanCommands = commandRows(facts, [
   {
     name: 'keys',
     arity: 2,
     arguments: [arg.pattern('pattern')],
-    flags: ['readonly'],
     categories: ['@keyspace', '@read', '@slow', '@dangerous'],
-    keySpecs: [],
     tips: ['request_policy:all_shards', 'nondeterministic_output_order'],
     since: '1.0.0',
     summary: 'List the keys whose names match a pattern.',
     complexity: 'O(N) for N keys in the database',
     run: keys,
-    concernsDatabase: true,
     begin: beginKeys,
   },
   {
     name: 'randomkey',
     arity: 1,
-    flags: ['readonly'],
-    keySpecs: [],
     tips: ['request_policy:all_shards', 'response_policy:special', 'nondeterministic_output'],
     since: '1.0.0',
     summary: 'Return the name of a random key.',
     complexity: 'O(1)',
     run: randomkey,
-    concernsDatabase: true,
     isLocal: true,
   },
   {
@@ -146,14 +147,11 @@ export const scanCommands = commandRows({ group: 'generic' }, [
       arg.integer('count', { token: 'COUNT', ...arg.optional }),
       arg.string('type', { token: 'TYPE', since: '6.0.0', ...arg.optional }),
     ],
-    flags: ['readonly'],
-    keySpecs: [],
     tips: ['nondeterministic_output', 'request_policy:special', 'response_policy:special'],
     since: '2.8.0',
     summary: 'List the keys of a database, some with each call.',
     complexity: 'O(N) for COUNT N; all calls together: O(M) for M keys in all databases',
     run: scan,
-    concernsDatabase: true,
     // How far a call gets depends on dead rows, which each replica removes at its own pace.
     isLocal: true,
   },

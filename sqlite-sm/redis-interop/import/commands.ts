@@ -19,6 +19,7 @@ import { parseInteger } from '../../base/integers.js';
 import { importPrices } from '../../base/prices/keyspace.js';
 import { versionIf } from '../../base/versions.js';
 import * as arg from '../../keyspace/command-api/argument-docs.js';
+import { commandRows } from '../../keyspace/command-api/rows.js';
 import {
   allKeys,
   arityFits,
@@ -168,16 +169,14 @@ function peek(find: Find, keyspace: Keyspace, args: readonly Buffer[]): Reply {
 
 const facts = {
   categories: ['@slow', '@dangerous'],
-  tips: [],
   group: 'server',
   applyVersion: 12,
   since: '-',
 } as const;
 
-export function importCommands(find: Find): DataCommand[] {
-  return [
+export function importCommands(find: Find): readonly DataCommand[] {
+  return commandRows(facts, [
     {
-      ...facts,
       name: 'holt|import-apply',
       arity: -7,
       arguments: [
@@ -192,7 +191,6 @@ export function importCommands(find: Find): DataCommand[] {
       keyEvents: () => {},
     },
     {
-      ...facts,
       name: 'holt|import-own',
       arity: 6,
       arguments: [arg.key(), ...['expected', 'owner', 'position'].map((name) => arg.string(name))],
@@ -205,7 +203,6 @@ export function importCommands(find: Find): DataCommand[] {
       run: own,
     },
     {
-      ...facts,
       name: 'holt|import-peek',
       arity: 4,
       arguments: [arg.key(), arg.integer('count')],
@@ -216,7 +213,6 @@ export function importCommands(find: Find): DataCommand[] {
       run: (keyspace, args) => peek(find, keyspace, args),
     },
     {
-      ...facts,
       name: 'holt|import-status',
       arity: 3,
       arguments: [arg.key()],
@@ -226,5 +222,5 @@ export function importCommands(find: Find): DataCommand[] {
       complexity: 'O(N) for N ranges of slots',
       run: status,
     },
-  ];
+  ]);
 }

@@ -58,6 +58,7 @@ const facts: readonly (readonly [word: string, label: string, read: (shape: Shap
     ({ options, expansion }) => (options & nonScalingOption ? null : expansion),
   ],
 ];
+const factWords = facts.map(([word]) => word);
 
 function info(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (args.length > 3) return wrongArity('bf.info');
@@ -79,7 +80,6 @@ export const readingCommands = [
     name: 'bf.exists',
     arity: 3,
     arguments: [arg.key(), arg.string('item')],
-    since: '1.0.0',
     summary: 'Tell whether an item has probably been added to a Bloom filter.',
     complexity: 'O(K) for K hash functions',
     run: exists,
@@ -88,7 +88,6 @@ export const readingCommands = [
     name: 'bf.mexists',
     arity: -3,
     arguments: [arg.key(), arg.string('item', arg.multiple)],
-    since: '1.0.0',
     summary: 'Tell which items have probably been added to a Bloom filter.',
     complexity: 'O(K * N) for K hash functions and N items',
     run: mexists,
@@ -105,15 +104,7 @@ export const readingCommands = [
   row('read', 'fast', {
     name: 'bf.info',
     arity: -2,
-    arguments: [
-      arg.key(),
-      arg.oneOf(
-        'single_value',
-        facts.map(([word]) => arg.token(word.toUpperCase())),
-        arg.optional,
-      ),
-    ],
-    since: '1.0.0',
+    arguments: [arg.key(), arg.oneOfTokens('single_value', factWords, arg.optional)],
     summary: 'Return the capacity, size and counts of a Bloom filter.',
     complexity: 'O(1)',
     run: info,

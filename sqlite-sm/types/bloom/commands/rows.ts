@@ -18,15 +18,16 @@ export function save(keyspace: Keyspace, filter: BloomFilter): void {
   keyspace.save(filter);
 }
 
-type OwnColumns = 'name' | 'arity' | 'arguments' | 'since' | 'summary' | 'complexity' | 'run';
+type OwnColumns = 'name' | 'arity' | 'arguments' | 'summary' | 'complexity' | 'run';
 
 export function row(
   access: 'read' | 'write',
   speed: 'fast' | 'slow',
-  columns: Pick<DataCommand, OwnColumns>,
+  columns: Pick<DataCommand, OwnColumns> & { readonly since?: string },
 ): DataCommand {
   const flags = access === 'write' ? (['write', 'denyoom'] as const) : (['readonly'] as const);
   return {
+    since: '1.0.0',
     ...columns,
     flags: speed === 'fast' ? [...flags, 'fast'] : flags,
     // The released union has only the categories that Redis has without modules.

@@ -123,7 +123,6 @@ const subcommands = [
   row('read', {
     name: 'json.debug|help',
     arity: 2,
-    arguments: [],
     keySpecs: [],
     summary: 'List the subcommands of JSON.DEBUG.',
     complexity: 'O(1)',
@@ -131,6 +130,22 @@ const subcommands = [
     run: () => helpReply,
   }),
 ];
+
+const debugCommand: DataCommand = row('read', {
+  name: 'json.debug',
+  arity: -2,
+  keySpecs: [],
+  summary: 'Inspect JSON documents.',
+  subcommands,
+  run(keyspace, args) {
+    const subcommand = findSubcommand(debugCommand, args);
+    if (subcommand === undefined)
+      throw new JsonError('ERR unknown subcommand - try `JSON.DEBUG HELP`');
+    return arityFits(subcommand, args.length)
+      ? subcommand.run(keyspace, args)
+      : wrongArity(subcommand.name);
+  },
+});
 
 export const describingCommands = [
   row('read', {
@@ -161,23 +176,5 @@ export const describingCommands = [
     summary: 'Return values of a JSON document as nested replies.',
     run: resp,
   }),
-  row('read', {
-    name: 'json.debug',
-    arity: -2,
-    arguments: [],
-    keySpecs: [],
-    summary: 'Inspect JSON documents.',
-    subcommands,
-    run(keyspace, args) {
-      const subcommand = findSubcommand<Pick<DataCommand, 'name' | 'subcommands'>>(
-        { name: 'json.debug', subcommands },
-        args,
-      ) as DataCommand | undefined;
-      if (subcommand === undefined)
-        throw new JsonError('ERR unknown subcommand - try `JSON.DEBUG HELP`');
-      return arityFits(subcommand, args.length)
-        ? subcommand.run(keyspace, args)
-        : wrongArity(subcommand.name);
-    },
-  }),
+  debugCommand,
 ];

@@ -137,7 +137,6 @@ function mergeInto(keyspace: Keyspace, args: readonly Buffer[]): Reply {
 }
 
 const pathAndValue = [arg.key(), arg.string('path'), arg.string('value')];
-const formatNames = Object.keys(floatFormats).map((name) => arg.token(name.toUpperCase()));
 
 export const settingCommands = [
   row('grow', {
@@ -145,8 +144,8 @@ export const settingCommands = [
     arity: -4,
     arguments: [
       ...pathAndValue,
-      arg.oneOf('condition', [arg.token('NX'), arg.token('XX')], arg.optional),
-      arg.oneOf('fpha-type', formatNames, { token: 'FPHA', ...arg.optional }),
+      arg.oneOfTokens('condition', ['NX', 'XX'], arg.optional),
+      arg.oneOfTokens('fpha-type', Object.keys(floatFormats), { token: 'FPHA', ...arg.optional }),
     ],
     summary: 'Store a JSON document, or a value within one.',
     run: set,

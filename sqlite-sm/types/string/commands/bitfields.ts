@@ -203,6 +203,8 @@ function fieldKeyFlags(args: readonly Buffer[]): readonly KeySpecFlag[] {
   return ['RO', 'access'];
 }
 
+const fieldArguments = [arg.string('encoding'), arg.integer('offset')];
+
 const facts = {
   arity: -2,
   group: 'bitmap',
@@ -218,23 +220,17 @@ export const bitfieldCommands = commandRows(facts, [
       arg.oneOf(
         'operation',
         [
-          arg.block('get-block', [arg.string('encoding'), arg.integer('offset')], { token: 'GET' }),
+          arg.block('get-block', fieldArguments, { token: 'GET' }),
           arg.block('write', [
-            arg.oneOfTokens('overflow-block', ['WRAP', 'SAT', 'FAIL'], {
+            arg.oneOfTokens('overflow-block', overflows, {
               token: 'OVERFLOW',
               ...arg.optional,
             }),
             arg.oneOf('write-operation', [
-              arg.block(
-                'set-block',
-                [arg.string('encoding'), arg.integer('offset'), arg.integer('value')],
-                { token: 'SET' },
-              ),
-              arg.block(
-                'incrby-block',
-                [arg.string('encoding'), arg.integer('offset'), arg.integer('increment')],
-                { token: 'INCRBY' },
-              ),
+              arg.block('set-block', [...fieldArguments, arg.integer('value')], { token: 'SET' }),
+              arg.block('incrby-block', [...fieldArguments, arg.integer('increment')], {
+                token: 'INCRBY',
+              }),
             ]),
           ]),
         ],
@@ -258,7 +254,7 @@ export const bitfieldCommands = commandRows(facts, [
     name: 'bitfield_ro',
     arguments: [
       arg.key(),
-      arg.block('get-block', [arg.string('encoding'), arg.integer('offset')], {
+      arg.block('get-block', fieldArguments, {
         token: 'GET',
         flags: ['optional', 'multiple', 'multiple_token'],
       }),

@@ -271,10 +271,7 @@ export const bitmapCommands = commandRows({ group: 'bitmap', applyVersion: 3 }, 
     name: 'bitop',
     arity: -4,
     arguments: [
-      arg.oneOf(
-        'operation',
-        operators.map((word) => arg.token(word.toUpperCase())),
-      ),
+      arg.oneOfTokens('operation', operators),
       arg.key('destkey'),
       arg.key('key', { keySpecIndex: 1, ...arg.multiple }),
     ],

@@ -71,10 +71,9 @@ export function pointReply({ longitude, latitude }: Point): Reply {
 const readFacts = {
   flags: ['readonly'],
   keySpecs: [firstKey('RO', 'access')],
-  since: '3.2.0',
 } as const;
 
-export const geoPoints = commandRows({ group: 'geo', applyVersion: 3 }, [
+export const geoPoints = commandRows({ group: 'geo', applyVersion: 3, since: '3.2.0' }, [
   {
     name: 'geoadd',
     arity: -5,
@@ -93,7 +92,6 @@ export const geoPoints = commandRows({ group: 'geo', applyVersion: 3 }, [
     ],
     flags: ['write', 'denyoom'],
     keySpecs: [firstKey('RW', 'update')],
-    since: '3.2.0',
     summary: 'Add members with their longitude and latitude, or move them.',
     complexity: 'O(M log N) for M members, N in the sorted set',
     run: geoadd,
