@@ -28,7 +28,7 @@ import type { ServerContext } from '../server-context.js';
 import { loadUsers, removeUsers, setUser } from './acl-changes.js';
 import { container, helpRow, neverInTransaction, subcommandSyntaxError } from './containers.js';
 import { parseCount } from './numbers.js';
-import { lowerCase, type ServerCommand, type Subcommands } from './table.js';
+import { lowerCase, type Subcommands } from './table.js';
 
 /** In Redis' order. */
 const builtInCategories = [
@@ -345,12 +345,10 @@ const subcommands: Subcommands = {
   },
 };
 
-export const aclCommands = [
-  container({
-    name: 'acl',
-    group: 'server',
-    since: '6.0.0',
-    summary: 'Show users, and what they may do.',
-    subcommands,
-  }),
-] as const satisfies readonly ServerCommand[];
+export const aclCommand = container({
+  name: 'acl',
+  group: 'server',
+  since: '6.0.0',
+  summary: 'Show users, and what they may do.',
+  subcommands,
+});

@@ -27,7 +27,6 @@ import {
   lowerCase,
   type Run,
   type RunEverywhere,
-  type ServerCommand,
   type Subcommands,
 } from './table.js';
 
@@ -751,13 +750,11 @@ const subcommands: Subcommands = {
   },
 };
 
-export const clientCommands = [
-  container({
-    name: 'client',
-    group: 'connection',
-    since: '2.4.0',
-    summary: 'Show and control clients.',
-    subcommands,
-    needsNoUser: (context, args) => isOpenClientCommand(context, args, subcommands),
-  }),
-] as const satisfies readonly ServerCommand[];
+export const clientCommand = container({
+  name: 'client',
+  group: 'connection',
+  since: '2.4.0',
+  summary: 'Show and control clients.',
+  subcommands,
+  needsNoUser: (context, args) => isOpenClientCommand(context, args, subcommands),
+});

@@ -77,17 +77,15 @@ function debug(context: ServerContext, session: Session, args: readonly Buffer[]
   return runSubcommand('debug', subcommands, context, session, args);
 }
 
-export const debugCommands = [
-  {
-    name: 'debug',
-    arity: -2,
-    flags: ['admin', 'noscript', 'loading', 'stale'],
-    categories: ['@admin', '@slow', '@dangerous'],
-    group: 'server',
-    since: '1.0.0',
-    summary: 'Compare data sets, and test a server that stalls.',
-    complexity: 'That of the subcommand',
-    run: debug,
-    findData: findDigest,
-  },
-] as const satisfies readonly ServerCommand[];
+export const debugCommand: ServerCommand = {
+  name: 'debug',
+  arity: -2,
+  flags: ['admin', 'noscript', 'loading', 'stale'],
+  categories: ['@admin', '@slow', '@dangerous'],
+  group: 'server',
+  since: '1.0.0',
+  summary: 'Compare data sets, and test a server that stalls.',
+  complexity: 'That of the subcommand',
+  run: debug,
+  findData: findDigest,
+};

@@ -6,7 +6,7 @@
 
 import { container, helpRow } from './containers.js';
 import { notBusy } from './script.js';
-import type { ServerCommand, Subcommands } from './table.js';
+import type { Subcommands } from './table.js';
 
 const helpLines = [
   'LOAD [REPLACE] <code>',
@@ -45,12 +45,10 @@ const subcommands: Subcommands = {
   },
 };
 
-export const functionCommands = [
-  container({
-    name: 'function',
-    group: 'scripting',
-    since: '7.0.0',
-    summary: 'Manage the libraries whose functions FCALL calls.',
-    subcommands,
-  }),
-] as const satisfies readonly ServerCommand[];
+export const functionCommand = container({
+  name: 'function',
+  group: 'scripting',
+  since: '7.0.0',
+  summary: 'Manage the libraries whose functions FCALL calls.',
+  subcommands,
+});

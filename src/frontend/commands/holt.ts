@@ -18,7 +18,7 @@ import { locksHelp, runLocks } from './holt-locks.js';
 import { blockOnReport, reportsHelp } from './holt-reports.js';
 import { blockOnSnapshot, snapshotHelp } from './holt-snapshot.js';
 import { waitForRedisReplicas } from './psync.js';
-import { type Blocking, lowerCase, type ServerCommand, type Subcommands } from './table.js';
+import { type Blocking, lowerCase, type Subcommands } from './table.js';
 import { untilOutcome } from './when-settled.js';
 
 const underWayReply = errorReply('UNCERTAIN The change is still under way: see HOLT MEMBERS LIST');
@@ -188,16 +188,14 @@ const subcommands: Subcommands = {
   },
 };
 
-export const holtCommands = [
-  container({
-    name: 'holt',
-    group: 'server',
-    since: '-',
-    flags: usual.flags,
-    categories: usual.categories,
-    tips: usual.tips,
-    summary: 'Show the cluster and change it, take snapshots and backups.',
-    needsNoUser: isOfServer,
-    subcommands,
-  }),
-] as const satisfies readonly ServerCommand[];
+export const holtCommand = container({
+  name: 'holt',
+  group: 'server',
+  since: '-',
+  flags: usual.flags,
+  categories: usual.categories,
+  tips: usual.tips,
+  summary: 'Show the cluster and change it, take snapshots and backups.',
+  needsNoUser: isOfServer,
+  subcommands,
+});

@@ -1,24 +1,24 @@
 // All server commands by name.
 
-import { aclCommands } from './acl.js';
-import { clientCommands } from './client.js';
+import { aclCommand } from './acl.js';
+import { clientCommand } from './client.js';
 import { clusterCommands } from './cluster.js';
 import { connectionCommands } from './connection.js';
-import { debugCommands } from './debug.js';
-import { functionCommands } from './function.js';
-import { holtCommands } from './holt.js';
-import { introspectionCommands } from './introspection.js';
-import { latencyCommands } from './latency.js';
-import { memoryCommands } from './memory.js';
+import { debugCommand } from './debug.js';
+import { functionCommand } from './function.js';
+import { holtCommand } from './holt.js';
+import { introspectionCommand } from './introspection.js';
+import { latencyCommand } from './latency.js';
+import { memoryCommand } from './memory.js';
 import { persistenceCommands } from './persistence.js';
-import { psyncCommands } from './psync.js';
+import { psyncCommand } from './psync.js';
 import { pubsubCommands } from './pubsub.js';
-import { scriptCommands } from './script.js';
+import { scriptCommand } from './script.js';
 import { searchCommands } from './search.js';
-import { sentinelCommands } from './sentinel.js';
+import { sentinelCommand } from './sentinel.js';
 import { adminCommands } from './server.js';
-import { shutdownCommands } from './shutdown.js';
-import { slowlogCommands } from './slowlog.js';
+import { shutdownCommand } from './shutdown.js';
+import { slowlogCommand } from './slowlog.js';
 import { syncCommands } from './sync.js';
 import { lowerCase, type ServerCommand } from './table.js';
 import { transactionCommands } from './transaction.js';
@@ -27,25 +27,25 @@ import { waitCommands } from './wait.js';
 export const serverCommands: readonly ServerCommand[] = [
   ...connectionCommands,
   ...clusterCommands,
-  ...introspectionCommands,
+  introspectionCommand,
   ...adminCommands,
   ...transactionCommands,
-  ...aclCommands,
-  ...clientCommands,
-  ...debugCommands,
-  ...functionCommands,
-  ...holtCommands,
-  ...latencyCommands,
-  ...memoryCommands,
+  aclCommand,
+  clientCommand,
+  debugCommand,
+  functionCommand,
+  holtCommand,
+  latencyCommand,
+  memoryCommand,
   ...persistenceCommands,
   ...pubsubCommands,
-  ...scriptCommands,
+  scriptCommand,
   ...searchCommands,
-  ...sentinelCommands,
-  ...shutdownCommands,
-  ...slowlogCommands,
+  sentinelCommand,
+  shutdownCommand,
+  slowlogCommand,
   ...syncCommands,
-  ...psyncCommands,
+  psyncCommand,
   ...waitCommands,
 ];
 

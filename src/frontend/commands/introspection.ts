@@ -171,16 +171,14 @@ const questions = container({
   subcommands,
 });
 
-export const introspectionCommands = [
-  {
-    ...questions,
-    ...usual,
-    arity: -1,
-    tips: ['nondeterministic_output_order'],
-    complexity: 'O(N) for N commands',
-    run: (context, session, args) =>
-      args.length === 1 ? describeAll(knownAt(context)) : questions.run(context, session, args),
-    steps: (context, session, args) =>
-      args.length === 1 ? undefined : questions.steps?.(context, session, args),
-  },
-] satisfies readonly ServerCommand[];
+export const introspectionCommand: ServerCommand = {
+  ...questions,
+  ...usual,
+  arity: -1,
+  tips: ['nondeterministic_output_order'],
+  complexity: 'O(N) for N commands',
+  run: (context, session, args) =>
+    args.length === 1 ? describeAll(knownAt(context)) : questions.run(context, session, args),
+  steps: (context, session, args) =>
+    args.length === 1 ? undefined : questions.steps?.(context, session, args),
+};

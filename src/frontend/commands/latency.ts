@@ -6,7 +6,7 @@ import type { LatencyEvent } from '../../statistics/index.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';
 import { container, helpRow } from './containers.js';
-import { lowerCase, type ServerCommand, type Subcommands } from './table.js';
+import { lowerCase, type Subcommands } from './table.js';
 
 /** For each event: name, time and duration of the last one, and the longest duration of all. */
 function latest({ latency }: ServerContext): Reply {
@@ -207,13 +207,11 @@ const subcommands: Subcommands = {
   },
 };
 
-export const latencyCommands = [
-  container({
-    name: 'latency',
-    group: 'server',
-    since: '2.8.13',
-    summary: 'Show pauses of the server, and how long commands took.',
-    showsState: true,
-    subcommands,
-  }),
-] as const satisfies readonly ServerCommand[];
+export const latencyCommand = container({
+  name: 'latency',
+  group: 'server',
+  since: '2.8.13',
+  summary: 'Show pauses of the server, and how long commands took.',
+  showsState: true,
+  subcommands,
+});

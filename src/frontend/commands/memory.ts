@@ -7,7 +7,7 @@ import { double, mapReply, okReply, type Reply, verbatim } from '../../../resp/i
 import { databaseCount } from '../../../sqlite-sm/internal.js';
 import type { ServerContext } from '../server-context.js';
 import { container, helpRow } from './containers.js';
-import type { ServerCommand, Subcommands } from './table.js';
+import type { Subcommands } from './table.js';
 
 function stats(context: ServerContext): Reply {
   const used = context.process.memoryBytes();
@@ -103,16 +103,14 @@ const subcommands: Subcommands = {
   },
 };
 
-export const memoryCommands = [
-  container({
-    name: 'memory',
-    group: 'server',
-    since: '4.0.0',
-    summary: 'Show what takes memory.',
-    showsState: true,
-    subcommands,
-  }),
-] as const satisfies readonly ServerCommand[];
+export const memoryCommand = container({
+  name: 'memory',
+  group: 'server',
+  since: '4.0.0',
+  summary: 'Show what takes memory.',
+  showsState: true,
+  subcommands,
+});
 
 /** Bytes that clients have sent and been sent, and that wait here. */
 export function clientBytes({ clients }: ServerContext): number {

@@ -133,18 +133,16 @@ export function waitForRedisReplicas(
   return { isDone: () => awaited === 0, reply: () => count, timeoutMs };
 }
 
-export const psyncCommands = [
-  {
-    name: 'psync',
-    arity: -3,
-    arguments: [arg.string('replicationid'), arg.integer('offset')],
-    flags: ['admin', 'noscript', 'no_async_loading', 'no_multi'],
-    categories: ['@admin', '@slow', '@dangerous'],
-    group: 'server',
-    since: '2.8.0',
-    summary: 'Send the data and all later writes to a Redis or Valkey replica.',
-    complexity: 'O(N) for N bytes of data, in the background',
-    isBarrier: true,
-    run: psync,
-  },
-] as const satisfies readonly ServerCommand[];
+export const psyncCommand: ServerCommand = {
+  name: 'psync',
+  arity: -3,
+  arguments: [arg.string('replicationid'), arg.integer('offset')],
+  flags: ['admin', 'noscript', 'no_async_loading', 'no_multi'],
+  categories: ['@admin', '@slow', '@dangerous'],
+  group: 'server',
+  since: '2.8.0',
+  summary: 'Send the data and all later writes to a Redis or Valkey replica.',
+  complexity: 'O(N) for N bytes of data, in the background',
+  isBarrier: true,
+  run: psync,
+};

@@ -6,7 +6,7 @@
 import { errorReply } from '../../../resp/internal.js';
 import { arg } from '../../../sqlite-sm/internal.js';
 import { container, helpRow } from './containers.js';
-import type { ServerCommand, Subcommands } from './table.js';
+import type { Subcommands } from './table.js';
 
 /** A script ends by itself before another command can arrive. */
 export const notBusy = errorReply('NOTBUSY No scripts in execution right now.');
@@ -51,12 +51,10 @@ const subcommands: Subcommands = {
   },
 };
 
-export const scriptCommands = [
-  container({
-    name: 'script',
-    group: 'scripting',
-    since: '2.6.0',
-    summary: 'Manage the scripts that EVALSHA runs.',
-    subcommands,
-  }),
-] as const satisfies readonly ServerCommand[];
+export const scriptCommand = container({
+  name: 'script',
+  group: 'scripting',
+  since: '2.6.0',
+  summary: 'Manage the scripts that EVALSHA runs.',
+  subcommands,
+});

@@ -15,7 +15,7 @@ import type { SentinelServer, SentinelView } from '../sentinel-view.js';
 import type { ServerContext } from '../server-context.js';
 import { container, helpRow, runSubcommand } from './containers.js';
 import { isOpenToAll } from './sentinel-access.js';
-import { lowerCase, type ServerCommand, type Subcommand, type Subcommands } from './table.js';
+import { lowerCase, type Subcommand, type Subcommands } from './table.js';
 
 const unknownName = errorReply(
   'ERR No such master with that name: the option sentinel-names has the names of this server',
@@ -184,18 +184,16 @@ function isUnknown(context: ServerContext, args: readonly Buffer[], session?: Se
   return sentinelOf(context, session) === undefined && lowerCase(args[1]!) !== 'help';
 }
 
-export const sentinelCommands = [
-  container({
-    name: 'sentinel',
-    group: 'sentinel',
-    since: '2.8.4',
-    summary: 'At a base port: tell clients of Redis Sentinel which server to use.',
-    subcommands,
-    // An unknown command is unknown to those without a user as well.
-    needsNoUser: (context, args) => isUnknown(context, args) || isOpenToAll(context),
-    run: (context, session, args) =>
-      isUnknown(context, args, session)
-        ? unknownCommand(args)
-        : runSubcommand('sentinel', subcommands, context, session, args),
-  }),
-] as const satisfies readonly ServerCommand[];
+export const sentinelCommand = container({
+  name: 'sentinel',
+  group: 'sentinel',
+  since: '2.8.4',
+  summary: 'At a base port: tell clients of Redis Sentinel which server to use.',
+  subcommands,
+  // An unknown command is unknown to those without a user as well.
+  needsNoUser: (context, args) => isUnknown(context, args) || isOpenToAll(context),
+  run: (context, session, args) =>
+    isUnknown(context, args, session)
+      ? unknownCommand(args)
+      : runSubcommand('sentinel', subcommands, context, session, args),
+});

@@ -24,23 +24,21 @@ function shutdown(context: ServerContext, session: Session, args: readonly Buffe
   return okReply;
 }
 
-export const shutdownCommands = [
-  {
-    name: 'shutdown',
-    arity: -1,
-    arguments: [
-      arg.oneOf('save-selector', [arg.token('NOSAVE'), arg.token('SAVE')], arg.optional),
-      ...['NOW', 'FORCE', 'ABORT'].map((word) =>
-        arg.token(word, { since: '7.0.0', ...arg.optional }),
-      ),
-    ],
-    flags: ['admin', 'noscript', 'loading', 'stale', 'no_multi', 'allow_busy'],
-    categories: ['@admin', '@slow', '@dangerous'],
-    group: 'server',
-    since: '1.0.0',
-    summary: 'Hand over the leaderships of this server, and stop it.',
-    complexity: 'O(1)',
-    isBarrier: true,
-    run: shutdown,
-  },
-] as const satisfies readonly ServerCommand[];
+export const shutdownCommand: ServerCommand = {
+  name: 'shutdown',
+  arity: -1,
+  arguments: [
+    arg.oneOf('save-selector', [arg.token('NOSAVE'), arg.token('SAVE')], arg.optional),
+    ...['NOW', 'FORCE', 'ABORT'].map((word) =>
+      arg.token(word, { since: '7.0.0', ...arg.optional }),
+    ),
+  ],
+  flags: ['admin', 'noscript', 'loading', 'stale', 'no_multi', 'allow_busy'],
+  categories: ['@admin', '@slow', '@dangerous'],
+  group: 'server',
+  since: '1.0.0',
+  summary: 'Hand over the leaderships of this server, and stop it.',
+  complexity: 'O(1)',
+  isBarrier: true,
+  run: shutdown,
+};

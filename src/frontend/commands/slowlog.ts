@@ -6,7 +6,7 @@ import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';
 import { container, helpRow, subcommandSyntaxError } from './containers.js';
 import { parseCount } from './numbers.js';
-import type { ServerCommand, Subcommands } from './table.js';
+import type { Subcommands } from './table.js';
 
 const countDefault = 10;
 
@@ -84,13 +84,11 @@ const subcommands: Subcommands = {
   },
 };
 
-export const slowlogCommands = [
-  container({
-    name: 'slowlog',
-    group: 'server',
-    since: '2.2.12',
-    summary: 'Show the commands that took long.',
-    showsState: true,
-    subcommands,
-  }),
-] as const satisfies readonly ServerCommand[];
+export const slowlogCommand = container({
+  name: 'slowlog',
+  group: 'server',
+  since: '2.2.12',
+  summary: 'Show the commands that took long.',
+  showsState: true,
+  subcommands,
+});
