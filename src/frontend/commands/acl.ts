@@ -234,7 +234,6 @@ const helpLines = [
 /** The columns that most subcommands have in common. */
 const administrative = {
   flags: ['admin', 'noscript', 'loading', 'stale'],
-  categories: ['@admin', '@slow', '@dangerous'],
   since: '6.0.0',
   complexity: 'O(1)',
 } as const;
@@ -248,7 +247,6 @@ const changing = {
 
 const usual = {
   flags: ['noscript', 'loading', 'stale'],
-  categories: ['@slow'],
   since: '6.0.0',
   complexity: 'O(1)',
 } as const;
@@ -347,7 +345,6 @@ const subcommands: Subcommands = {
 
 export const aclCommand = container({
   name: 'acl',
-  group: 'server',
   since: '6.0.0',
   summary: 'Show users, and what they may do.',
   subcommands,

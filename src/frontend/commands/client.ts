@@ -527,13 +527,11 @@ const helpLines = [
 /** The columns that most subcommands have in common. */
 const usual = {
   flags: ['noscript', 'loading', 'stale'],
-  categories: ['@slow', '@connection'],
   complexity: 'O(1)',
 } as const;
 
 const administrative = {
   flags: ['admin', 'noscript', 'loading', 'stale'],
-  categories: ['@admin', '@slow', '@dangerous', '@connection'],
   complexity: 'O(N) for N clients',
 } as const;
 
@@ -560,7 +558,7 @@ const subcommands: Subcommands = {
     summary: 'Return the ID of the client that is told of changed keys instead of this one.',
     run: (_context, session) => redirectOf(session),
   },
-  help: helpRow('client', '5.0.0', helpLines, '@connection'),
+  help: helpRow('client', '5.0.0', helpLines),
   id: {
     ...usual,
     arity: 2,

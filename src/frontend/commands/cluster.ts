@@ -25,7 +25,7 @@ import { container, helpRow } from './containers.js';
 import { migration } from './migration.js';
 import { setSlot, shardOfNode } from './setslot.js';
 import { slotStats } from './slot-stats.js';
-import type { Run, ServerCommand, Subcommand, Subcommands } from './table.js';
+import type { CommandRow, Run, Subcommand, Subcommands } from './table.js';
 
 /** Only members can answer commands about the map. */
 function ofMembers(
@@ -266,14 +266,12 @@ const helpLines = [
 /** The columns that most subcommands have in common. */
 const usual = {
   flags: ['stale'],
-  categories: ['@slow'],
   tips: ['nondeterministic_output'],
   since: '3.0.0',
 } as const;
 
 const administrative = {
   flags: ['admin', 'stale'],
-  categories: ['@admin', '@slow', '@dangerous'],
   tips: ['nondeterministic_output'],
   since: '3.0.0',
   complexity: 'O(N) for N replicas in the cluster',
@@ -308,7 +306,6 @@ const subcommands: Subcommands = {
     arity: -2,
     arguments: [arg.oneOf('options', [arg.token('FORCE'), arg.token('TAKEOVER')], arg.optional)],
     flags: ['no_async_loading', 'admin', 'stale'],
-    categories: ['@admin', '@slow', '@dangerous'],
     since: '3.0.0',
     summary: 'Let this replica lead its group.',
     complexity: 'O(1)',
@@ -366,7 +363,6 @@ const subcommands: Subcommands = {
       ]),
     ],
     flags: ['no_async_loading', 'admin', 'stale'],
-    categories: ['@admin', '@slow', '@dangerous'],
     since: '8.4.0',
     summary: 'Move hash slots to the group of this replica, show such moves, or cancel them.',
     complexity: 'O(N) for N hash slots',
@@ -409,7 +405,6 @@ const subcommands: Subcommands = {
   saveconfig: {
     arity: 2,
     flags: ['no_async_loading', 'admin', 'stale'],
-    categories: ['@admin', '@slow', '@dangerous'],
     since: '3.0.0',
     summary: 'Return OK: the map of the cluster is always on disk.',
     complexity: 'O(1)',
@@ -505,4 +500,4 @@ export const clusterCommands = [
     summary: 'Let only leaders answer this client, as before READONLY.',
     run: readwrite,
   },
-] as const satisfies readonly ServerCommand[];
+] as const satisfies readonly CommandRow[];

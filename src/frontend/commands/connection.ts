@@ -25,7 +25,7 @@ import type { ServerContext } from '../server-context.js';
 import { parseCount } from './numbers.js';
 import { listModules } from './persistence.js';
 import { isOpenToAll } from './sentinel-access.js';
-import { lowerCase, type ServerCommand } from './table.js';
+import { type CommandRow, lowerCase } from './table.js';
 
 function ping(_context: ServerContext, session: Session, args: readonly Buffer[]): Reply {
   if (args.length > 2) return wrongArity('ping');
@@ -203,7 +203,6 @@ export function isPrintable(text: string): boolean {
 
 /** The columns that most of these commands have in common. */
 const usual = {
-  categories: ['@fast', '@connection'],
   group: 'connection',
   complexity: 'O(1)',
 } as const;
@@ -300,4 +299,4 @@ export const connectionCommands = [
     summary: 'Choose the database for the next commands.',
     run: select,
   },
-] as const satisfies readonly ServerCommand[];
+] as const satisfies readonly CommandRow[];

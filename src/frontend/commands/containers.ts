@@ -8,13 +8,12 @@ import {
   wrongArity,
 } from '../../../resp/internal.js';
 import { arityFits, type Command, dataCommands, findCommand } from '../../../sqlite-sm/internal.js';
-import type { CommandFacts } from '../command-facts.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';
 import {
+  type CommandRow,
   lowerCase,
   type RunEverywhere,
-  type ServerCommand,
   type Subcommand,
   type Subcommands,
 } from './table.js';
@@ -23,12 +22,10 @@ import {
  * The columns in which a container differs from most others, and which do not follow from its
  * subcommands.
  */
-type ContainerRow = Partial<ServerCommand> &
-  Pick<ServerCommand, 'name' | 'group' | 'since' | 'summary'> & {
-    readonly subcommands: Subcommands;
-  };
+type ContainerRow = Partial<CommandRow> &
+  Required<Pick<CommandRow, 'name' | 'since' | 'summary' | 'subcommands'>>;
 
-export function container(row: ContainerRow): ServerCommand {
+export function container(row: ContainerRow): CommandRow {
   const { name, subcommands } = row;
   const everywhere = namesWith('runEverywhere', subcommands);
   return {
@@ -121,7 +118,7 @@ function rowOf(subcommands: Subcommands, args: readonly Buffer[]): Subcommand | 
 /**
  * For the subcommands that are data commands, such as `memory|usage`. Undefined: there are none.
  */
-function findDataOf(commandName: string): ServerCommand['findData'] {
+function findDataOf(commandName: string): CommandRow['findData'] {
   if (!dataCommands.some(({ name }) => name.startsWith(`${commandName}|`))) return undefined;
   return ([, name]: readonly Buffer[]): Command | undefined =>
     name!.length > 16 ? undefined : findCommand(Buffer.from(`${commandName}|${lowerCase(name!)}`));
@@ -132,12 +129,12 @@ export function helpRow(
   commandName: string,
   since: string,
   lines: readonly string[],
-  ...categories: CommandFacts['categories']
+  categories?: CommandRow['categories'],
 ): Subcommand {
   return {
     arity: 2,
     flags: ['loading', 'stale'],
-    categories: ['@slow', ...categories],
+    ...(categories && { categories }),
     since,
     summary: 'Explain the subcommands.',
     complexity: 'O(1)',

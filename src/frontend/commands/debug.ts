@@ -9,7 +9,7 @@ import { type Command, findCommand } from '../../../sqlite-sm/internal.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';
 import { checkSubcommand, helpReply, runSubcommand, subcommandSyntaxError } from './containers.js';
-import { lowerCase, type ServerCommand, type Subcommands } from './table.js';
+import { type CommandRow, lowerCase, type Subcommands } from './table.js';
 
 const notAllowed = errorReply(
   'ERR DEBUG command not allowed. The option enable-debug-command says who may use it.',
@@ -77,12 +77,10 @@ function debug(context: ServerContext, session: Session, args: readonly Buffer[]
   return runSubcommand('debug', subcommands, context, session, args);
 }
 
-export const debugCommand: ServerCommand = {
+export const debugCommand: CommandRow = {
   name: 'debug',
   arity: -2,
   flags: ['admin', 'noscript', 'loading', 'stale'],
-  categories: ['@admin', '@slow', '@dangerous'],
-  group: 'server',
   since: '1.0.0',
   summary: 'Compare data sets, and test a server that stalls.',
   complexity: 'That of the subcommand',

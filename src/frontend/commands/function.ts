@@ -32,11 +32,10 @@ const helpLines = [
 ];
 
 const subcommands: Subcommands = {
-  help: helpRow('function', '7.0.0', helpLines, '@scripting'),
+  help: helpRow('function', '7.0.0', helpLines),
   kill: {
     arity: 2,
     flags: ['noscript', 'allow_busy'],
-    categories: ['@slow', '@scripting'],
     tips: ['request_policy:all_shards', 'response_policy:one_succeeded'],
     since: '7.0.0',
     summary: 'Return an error: a function ends before another command begins.',

@@ -147,7 +147,6 @@ const subcommands: Subcommands = {
   identity: {
     arity: -3,
     flags: ['admin', 'noscript', 'stale'],
-    categories: ['@admin', '@slow', '@dangerous'],
     tips: ['nondeterministic_output'],
     since: '-',
     summary: 'Return who this server is, with a proof that it knows the bus secret.',
@@ -190,7 +189,6 @@ const subcommands: Subcommands = {
 
 export const holtCommand = container({
   name: 'holt',
-  group: 'server',
   since: '-',
   flags: usual.flags,
   categories: usual.categories,

@@ -13,6 +13,7 @@ import { memoryCommand } from './memory.js';
 import { persistenceCommands } from './persistence.js';
 import { psyncCommand } from './psync.js';
 import { pubsubCommands } from './pubsub.js';
+import { completeRow } from './rows.js';
 import { scriptCommand } from './script.js';
 import { searchCommands } from './search.js';
 import { sentinelCommand } from './sentinel.js';
@@ -47,7 +48,7 @@ export const serverCommands: readonly ServerCommand[] = [
   ...syncCommands,
   psyncCommand,
   ...waitCommands,
-];
+].map(completeRow);
 
 const byName = new Map(serverCommands.map((command) => [command.name, command]));
 

@@ -21,7 +21,7 @@ import type { CommandFacts } from '../command-facts.js';
 import type { ServerContext } from '../server-context.js';
 import { container, helpRow } from './containers.js';
 import { refusalOfPattern } from './patterns.js';
-import type { ServerCommand, Subcommand, Subcommands } from './table.js';
+import type { CommandRow, Subcommand, Subcommands } from './table.js';
 
 const described = dataCommands.map(({ name }) => findCommand(Buffer.from(name))!);
 
@@ -160,18 +160,17 @@ const subcommands: Subcommands = {
     summary: 'Return the names of commands.',
     complexity: 'O(N) for N commands',
   },
-  help: helpRow('command', '5.0.0', helpLines, '@connection'),
+  help: helpRow('command', '5.0.0', helpLines, usual.categories),
 };
 
 const questions = container({
   name: 'command',
-  group: 'server',
   since: '2.8.13',
   summary: 'Describe all commands.',
   subcommands,
 });
 
-export const introspectionCommand: ServerCommand = {
+export const introspectionCommand: CommandRow = {
   ...questions,
   ...usual,
   arity: -1,

@@ -149,7 +149,6 @@ const helpLines = [
 /** The columns that most subcommands have in common. */
 const usual = {
   flags: ['admin', 'noscript', 'loading', 'stale'],
-  categories: ['@admin', '@slow', '@dangerous'],
   tips: ['nondeterministic_output', 'request_policy:all_nodes', 'response_policy:special'],
   since: '2.8.13',
 } as const;
@@ -209,7 +208,6 @@ const subcommands: Subcommands = {
 
 export const latencyCommand = container({
   name: 'latency',
-  group: 'server',
   since: '2.8.13',
   summary: 'Show pauses of the server, and how long commands took.',
   showsState: true,

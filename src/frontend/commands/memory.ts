@@ -66,7 +66,6 @@ const helpLines = [
 /** The columns that most subcommands have in common. */
 const usual = {
   flags: [],
-  categories: ['@slow'],
   tips: ['nondeterministic_output', 'request_policy:all_shards', 'response_policy:special'],
   since: '4.0.0',
   complexity: 'O(1)',
@@ -105,7 +104,6 @@ const subcommands: Subcommands = {
 
 export const memoryCommand = container({
   name: 'memory',
-  group: 'server',
   since: '4.0.0',
   summary: 'Show what takes memory.',
   showsState: true,

@@ -17,9 +17,9 @@ import type { ServerContext } from '../server-context.js';
 import { container, helpRow } from './containers.js';
 import {
   type Blocking,
+  type CommandRow,
   lowerCase,
   type RunEverywhere,
-  type ServerCommand,
   type Subcommands,
 } from './table.js';
 import { untilOutcome } from './when-settled.js';
@@ -137,7 +137,6 @@ const subcommands: Subcommands = {
   list: {
     arity: 2,
     flags: ['admin', 'noscript'],
-    categories: ['@admin', '@slow', '@dangerous'],
     tips: ['nondeterministic_output_order'],
     since: '4.0.0',
     summary: 'Return the Redis modules whose commands Holt has.',
@@ -156,8 +155,6 @@ export const persistenceCommands = [
     name: 'bgrewriteaof',
     arity: 1,
     flags: ['admin', 'noscript', 'no_async_loading'],
-    categories: ['@admin', '@slow', '@dangerous'],
-    group: 'server',
     since: '1.0.0',
     summary: 'Begin to take a snapshot, after which the log is cut.',
     complexity: 'O(1)',
@@ -170,8 +167,6 @@ export const persistenceCommands = [
     arity: -1,
     arguments: [arg.token('SCHEDULE', { since: '3.2.2', ...arg.optional })],
     flags: ['admin', 'noscript', 'no_async_loading'],
-    categories: ['@admin', '@slow', '@dangerous'],
-    group: 'server',
     since: '1.0.0',
     summary: 'Begin to take a snapshot.',
     complexity: 'O(1)',
@@ -185,7 +180,6 @@ export const persistenceCommands = [
     flags: ['loading', 'stale', 'fast'],
     categories: ['@admin', '@fast', '@dangerous'],
     tips: ['nondeterministic_output'],
-    group: 'server',
     since: '1.0.0',
     summary: 'Return the Unix time of the last snapshot.',
     complexity: 'O(1)',
@@ -194,7 +188,6 @@ export const persistenceCommands = [
   },
   container({
     name: 'module',
-    group: 'server',
     since: '4.0.0',
     summary: 'List the built-in modules. Others cannot be loaded.',
     subcommands,
@@ -203,8 +196,6 @@ export const persistenceCommands = [
     name: 'save',
     arity: 1,
     flags: ['admin', 'noscript', 'no_async_loading', 'no_multi'],
-    categories: ['@admin', '@slow', '@dangerous'],
-    group: 'server',
     since: '1.0.0',
     summary: 'Take a snapshot, and wait until it is on disk.',
     complexity: 'O(N) for N bytes of data',
@@ -215,4 +206,4 @@ export const persistenceCommands = [
     runEverywhere: saveEverywhere(),
     block: blockOnSave,
   },
-] as const satisfies readonly ServerCommand[];
+] as const satisfies readonly CommandRow[];

@@ -16,7 +16,7 @@ import { type ByteStream, transferRdb } from '../rdb-transfer.js';
 import type { ServerContext } from '../server-context.js';
 import { parseCount } from './numbers.js';
 import { noLength, whyToStop } from './sync.js';
-import type { Blocking, ServerCommand } from './table.js';
+import type { Blocking, CommandRow } from './table.js';
 
 const noBasePort = errorReply(
   'ERR PSYNC is not supported: this port has only a part of the keys. Follow a base port',
@@ -133,13 +133,11 @@ export function waitForRedisReplicas(
   return { isDone: () => awaited === 0, reply: () => count, timeoutMs };
 }
 
-export const psyncCommand: ServerCommand = {
+export const psyncCommand: CommandRow = {
   name: 'psync',
   arity: -3,
   arguments: [arg.string('replicationid'), arg.integer('offset')],
   flags: ['admin', 'noscript', 'no_async_loading', 'no_multi'],
-  categories: ['@admin', '@slow', '@dangerous'],
-  group: 'server',
   since: '2.8.0',
   summary: 'Send the data and all later writes to a Redis or Valkey replica.',
   complexity: 'O(N) for N bytes of data, in the background',

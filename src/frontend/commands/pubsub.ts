@@ -20,7 +20,7 @@ import type { ServerContext } from '../server-context.js';
 import { container, helpRow, subcommandSyntaxError } from './containers.js';
 import { refusalOfPattern } from './patterns.js';
 import { isOpenSubscription } from './sentinel-access.js';
-import type { RunEverywhere, ServerCommand, Subcommand, Subcommands } from './table.js';
+import type { CommandRow, Run, RunEverywhere, Subcommand, Subcommands } from './table.js';
 
 type Begin = (
   context: ServerContext,
@@ -46,12 +46,12 @@ function queued(begin: Begin): Pick<Subcommand, 'run' | 'steps'> {
 
 // ------------------------------------------------------------------------------ subscribing
 
-function subscribe(kind: SubscriptionKind): ServerCommand['run'] {
+function subscribe(kind: SubscriptionKind): Run {
   return ({ subscriptions }, session, args) =>
     severalReplies(args.slice(1).map((name) => subscriptions.subscribe(kind, session, name)));
 }
 
-function unsubscribe(kind: SubscriptionKind): ServerCommand['run'] {
+function unsubscribe(kind: SubscriptionKind): Run {
   return ({ subscriptions }, session, args) =>
     severalReplies(subscriptions.unsubscribe(kind, session, args.slice(1)));
 }
@@ -166,7 +166,6 @@ const namesEverywhere: RunEverywhere = ({ subscriptions }, _session, args, done)
 /** The columns that most subcommands have in common. */
 const usual = {
   flags: ['pubsub', 'loading', 'stale'],
-  categories: ['@pubsub', '@slow'],
   since: '2.8.0',
   complexity: 'O(N) for N channels',
 } as const;
@@ -234,7 +233,6 @@ function shardChannels(lastKey: number): CommandKeys {
 
 const subscribing = {
   flags: ['pubsub', 'noscript', 'loading', 'stale'],
-  categories: ['@pubsub', '@slow'],
   group: 'pubsub',
   // Messages may follow at once, and must not come between earlier replies.
   isBarrier: true,
@@ -244,7 +242,6 @@ const publishing = {
   arity: 3,
   channels: { areMany: false, arePatterns: false },
   flags: ['pubsub', 'loading', 'stale', 'fast'],
-  categories: ['@pubsub', '@fast'],
   group: 'pubsub',
   followsWrites: true,
 } as const;
@@ -347,4 +344,4 @@ export const pubsubCommands = [
     complexity: 'O(N) for N channels',
     run: unsubscribe('channel'),
   },
-] as const satisfies readonly ServerCommand[];
+] as const satisfies readonly CommandRow[];

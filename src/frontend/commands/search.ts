@@ -13,7 +13,7 @@ import {
 import { arg, matchesGlob } from '../../../sqlite-sm/internal.js';
 import { auditOf } from '../audit.js';
 import type { ServerContext } from '../server-context.js';
-import { lowerCase, type Run, type ServerCommand } from './table.js';
+import { type CommandRow, lowerCase, type Run } from './table.js';
 
 /** The replies to the searches of a transaction, by their arguments, once it has run. */
 export const queuedReplies = new WeakMap<readonly Buffer[], Reply>();
@@ -77,12 +77,7 @@ const common = { group: 'search', module: 'search', since: '1.0.0', run: queuedR
 const index = arg.string('index');
 const options = arg.string('option', arg.optionalMultiple);
 
-function query(
-  name: string,
-  arity: number,
-  summary: string,
-  ...args: arg.Argument[]
-): ServerCommand {
+function query(name: string, arity: number, summary: string, ...args: arg.Argument[]): CommandRow {
   return {
     ...common,
     name: `ft.${name}`,
@@ -97,12 +92,7 @@ function query(
   };
 }
 
-function change(
-  name: string,
-  arity: number,
-  summary: string,
-  ...args: arg.Argument[]
-): ServerCommand {
+function change(name: string, arity: number, summary: string, ...args: arg.Argument[]): CommandRow {
   return {
     ...query(name, arity, summary, ...args),
     flags: ['write', 'noscript', 'no_multi'],
@@ -113,7 +103,7 @@ function change(
   };
 }
 
-function dropping(name: string, summary: string, option: string): ServerCommand {
+function dropping(name: string, summary: string, option: string): CommandRow {
   return {
     ...change(name, -2, summary, index, arg.token(option, arg.optional)),
     categories: ['@search', '@write', '@slow', '@dangerous'],
@@ -127,7 +117,7 @@ const [ids, deleteOption] = [arg.string('id', arg.multiple), arg.token('DD', arg
 const ofWords = { complexity: 'O(N) for N stored terms' };
 const constant = { complexity: 'O(1)' };
 
-export const searchCommands: readonly ServerCommand[] = [
+export const searchCommands: readonly CommandRow[] = [
   change('create', -2, 'Create an index of hashes or JSON documents.', index, options),
   change('alter', -2, 'Add fields to an index.', index, options),
   dropping('dropindex', 'Drop an index, and with DD delete its documents.', 'DD'),

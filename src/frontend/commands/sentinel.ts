@@ -161,7 +161,7 @@ const subcommands: Subcommands = {
   ckquorum: row(checkQuorum, '2.8.4', 'Check that a majority can agree on the server to use.'),
   'get-master-addr-by-name': row(address, '2.8.4', 'Return the address of the server to use.'),
   'get-primary-addr-by-name': row(address, '8.0.0', 'Return the address of the server to use.'),
-  help: helpRow('sentinel', '6.2.0', helpLines, '@connection'),
+  help: helpRow('sentinel', '6.2.0', helpLines, usual.categories),
   master: row(master, '2.8.4', 'Describe the server to use.'),
   masters: row(masters, '2.8.4', 'Describe the server to use, once for each name.', false),
   myid: {

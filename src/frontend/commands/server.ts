@@ -17,7 +17,7 @@ import type { ServerContext } from '../server-context.js';
 import { setDefaultPassword } from './acl-changes.js';
 import { container, helpRow } from './containers.js';
 import { refusalOfPattern } from './patterns.js';
-import { type Blocking, lowerCase, type ServerCommand, type Subcommands } from './table.js';
+import { type Blocking, type CommandRow, lowerCase, type Subcommands } from './table.js';
 
 function* configGet(context: ServerContext, _: Session, args: readonly Buffer[]): Work<Reply> {
   const search = context.settings.search(portParameters(context));
@@ -117,7 +117,6 @@ const configHelp = [
 /** The columns that most subcommands have in common. */
 const usual = {
   flags: ['admin', 'noscript', 'loading', 'stale'],
-  categories: ['@admin', '@slow', '@dangerous'],
   tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
   since: '2.0.0',
 } as const;
@@ -213,7 +212,6 @@ const notInTransaction = errorReply("ERR MONITOR isn't allowed for DENY BLOCKING
 export const adminCommands = [
   container({
     name: 'config',
-    group: 'server',
     since: '2.0.0',
     summary: 'Show and change options.',
     subcommands,
@@ -225,7 +223,6 @@ export const adminCommands = [
     flags: ['loading', 'stale'],
     categories: ['@slow', '@dangerous'],
     tips: ['nondeterministic_output', 'request_policy:all_shards', 'response_policy:special'],
-    group: 'server',
     since: '1.0.0',
     summary: 'Return what is measured and known about the server.',
     complexity: 'O(1)',
@@ -239,7 +236,6 @@ export const adminCommands = [
     arguments: [arg.integer('version', { token: 'VERSION', ...arg.optional })],
     flags: ['readonly', 'fast'],
     categories: ['@read', '@fast'],
-    group: 'server',
     since: '5.0.0',
     summary: 'Show an otter, and the version.',
     complexity: 'O(1)',
@@ -249,8 +245,6 @@ export const adminCommands = [
     name: 'monitor',
     arity: 1,
     flags: ['admin', 'noscript', 'loading', 'stale'],
-    categories: ['@admin', '@slow', '@dangerous'],
-    group: 'server',
     since: '1.0.0',
     summary: 'Show this client the commands of all clients.',
     complexity: 'O(N) for N watching clients, with each command',
@@ -261,7 +255,6 @@ export const adminCommands = [
     arity: 1,
     flags: ['noscript', 'loading', 'stale', 'fast'],
     categories: ['@admin', '@fast', '@dangerous'],
-    group: 'server',
     since: '2.8.12',
     summary: 'Return whether this replica leads, and where the others are.',
     complexity: 'O(N) for N replicas in the group',
@@ -271,12 +264,10 @@ export const adminCommands = [
     name: 'time',
     arity: 1,
     flags: ['loading', 'stale', 'fast'],
-    categories: ['@fast'],
     tips: ['nondeterministic_output'],
-    group: 'server',
     since: '2.6.0',
     summary: 'Return the time that the clock of the server shows.',
     complexity: 'O(1)',
     run: time,
   },
-] as const satisfies readonly ServerCommand[];
+] as const satisfies readonly CommandRow[];

@@ -6,7 +6,7 @@ import { arg } from '../../../sqlite-sm/internal.js';
 import { auditOf } from '../audit.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';
-import { lowerCase, type ServerCommand } from './table.js';
+import { type CommandRow, lowerCase } from './table.js';
 
 const nothingToAbort = errorReply('ERR No shutdown in progress.');
 const modifiers = ['nosave', 'save', 'now', 'force'];
@@ -24,7 +24,7 @@ function shutdown(context: ServerContext, session: Session, args: readonly Buffe
   return okReply;
 }
 
-export const shutdownCommand: ServerCommand = {
+export const shutdownCommand: CommandRow = {
   name: 'shutdown',
   arity: -1,
   arguments: [
@@ -34,8 +34,6 @@ export const shutdownCommand: ServerCommand = {
     ),
   ],
   flags: ['admin', 'noscript', 'loading', 'stale', 'no_multi', 'allow_busy'],
-  categories: ['@admin', '@slow', '@dangerous'],
-  group: 'server',
   since: '1.0.0',
   summary: 'Hand over the leaderships of this server, and stop it.',
   complexity: 'O(1)',

@@ -137,7 +137,6 @@ export const slotStats: Subcommand = {
     ]),
   ],
   flags: ['loading', 'stale'],
-  categories: ['@slow'],
   tips: ['nondeterministic_output', 'request_policy:all_shards'],
   since: '8.2.0',
   summary: 'Return the number of keys and the load of hash slots.',

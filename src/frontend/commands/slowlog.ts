@@ -49,7 +49,6 @@ const helpLines = [
 /** The columns that most subcommands have in common. */
 const usual = {
   flags: ['admin', 'loading', 'stale'],
-  categories: ['@admin', '@slow', '@dangerous'],
   since: '2.2.12',
   complexity: 'O(N) for N commands',
 } as const;
@@ -86,7 +85,6 @@ const subcommands: Subcommands = {
 
 export const slowlogCommand = container({
   name: 'slowlog',
-  group: 'server',
   since: '2.2.12',
   summary: 'Show the commands that took long.',
   showsState: true,

@@ -9,7 +9,7 @@ import type { Session, SyncWishes } from '../connection/session.js';
 import { transferRdb } from '../rdb-transfer.js';
 import type { ServerContext } from '../server-context.js';
 import { replication } from './refused.js';
-import { lowerCase, type ServerCommand } from './table.js';
+import { type CommandRow, lowerCase } from './table.js';
 
 const noReplica = errorReply(
   'ERR SYNC is not supported: a Redis replica has to use PSYNC at a base port. For a copy of the ' +
@@ -123,8 +123,6 @@ export const syncCommands = [
     name: 'replconf',
     arity: -1,
     flags: ['admin', 'noscript', 'loading', 'stale', 'allow_busy'],
-    categories: ['@admin', '@slow', '@dangerous'],
-    group: 'server',
     since: '3.0.0',
     summary: 'Say what SYNC or PSYNC is to send, or acknowledge it.',
     complexity: 'O(1)',
@@ -134,8 +132,6 @@ export const syncCommands = [
     name: 'sync',
     arity: 1,
     flags: ['admin', 'noscript', 'no_async_loading', 'no_multi'],
-    categories: ['@admin', '@slow', '@dangerous'],
-    group: 'server',
     since: '1.0.0',
     summary: 'Send the data as an RDB file, for `redis-cli --rdb`.',
     complexity: 'O(N) for N bytes of data, in the background',
@@ -143,4 +139,4 @@ export const syncCommands = [
     isBarrier: true,
     run: sync,
   },
-] as const satisfies readonly ServerCommand[];
+] as const satisfies readonly CommandRow[];

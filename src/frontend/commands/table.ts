@@ -76,7 +76,7 @@ export interface ServerCommand extends CommandFacts {
    */
   readonly runEverywhere?: RunEverywhere | undefined;
   /** For a container. */
-  readonly subcommands?: Subcommands;
+  readonly subcommands?: Readonly<Record<string, Subcommand & SubcommandFacts>>;
   /**
    * For a command that may wait: returns the condition, or the reply at once. `run` never waits.
    * Undefined: `run` answers.
@@ -90,6 +90,16 @@ export interface ServerCommand extends CommandFacts {
     | ((args: readonly Buffer[], context: ServerContext, session: Session) => Command | undefined)
     | undefined;
 }
+
+/** Makes columns optional, in each member of a union. */
+type Optional<Row, Column extends keyof Row> = Row extends unknown
+  ? Omit<Row, Column> & Partial<Pick<Row, Column>>
+  : never;
+
+/** A command as its file declares it. `rows.ts` adds the columns that it leaves out. */
+export type CommandRow = Optional<Omit<ServerCommand, 'subcommands'>, 'categories' | 'group'> & {
+  readonly subcommands?: Subcommands;
+};
 
 export type Run = (context: ServerContext, session: Session, args: readonly Buffer[]) => Reply;
 
@@ -108,7 +118,7 @@ export type RunEverywhere = (
  * A row of a container (`containers.ts`), with columns as above. A subcommand that runs everywhere
  * follows writes.
  */
-export type Subcommand = SubcommandFacts & {
+export type Subcommand = Optional<SubcommandFacts, 'categories'> & {
   /** Counts from the container's name. */
   readonly arity: number;
   readonly asksGroups?: true;

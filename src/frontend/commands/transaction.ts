@@ -8,7 +8,7 @@ import { arg } from '../../../sqlite-sm/internal.js';
 import type { Session } from '../connection/session.js';
 import { Transaction } from '../connection/transaction.js';
 import type { ServerContext } from '../server-context.js';
-import type { ServerCommand } from './table.js';
+import type { CommandRow } from './table.js';
 
 const nested = errorReply('ERR MULTI calls can not be nested');
 const discardWithoutMulti = errorReply('ERR DISCARD without MULTI');
@@ -37,7 +37,6 @@ function byDispatcher(): Reply {
 /** The columns that most of these commands have in common. */
 const usual = {
   flags: ['noscript', 'loading', 'stale', 'fast', 'allow_busy'],
-  categories: ['@fast', '@transaction'],
   group: 'transactions',
 } as const;
 
@@ -56,7 +55,6 @@ export const transactionCommands = [
     name: 'exec',
     arity: 1,
     flags: ['noscript', 'loading', 'stale', 'skip_slowlog'],
-    categories: ['@slow', '@transaction'],
     since: '1.2.0',
     summary: 'Run the commands of a transaction.',
     complexity: 'That of the commands',
@@ -97,4 +95,4 @@ export const transactionCommands = [
     complexity: 'O(N) for N keys',
     run: byDispatcher,
   },
-] as const satisfies readonly ServerCommand[];
+] as const satisfies readonly CommandRow[];

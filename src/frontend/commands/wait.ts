@@ -11,7 +11,7 @@ import { arg } from '../../../sqlite-sm/internal.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';
 import { parseCount, parseTimeout } from './numbers.js';
-import type { Blocking, ServerCommand } from './table.js';
+import type { Block, Blocking, CommandRow, Run } from './table.js';
 
 /** How many disks have the log: 0 or 1 for this server, and the number of others. */
 interface Disks {
@@ -80,7 +80,7 @@ function parseWaitaof(context: ServerContext, args: readonly Buffer[]): Wanted |
 
 type Parse = (context: ServerContext, args: readonly Buffer[]) => Wanted | ErrorReply;
 
-function block(parse: Parse): NonNullable<ServerCommand['block']> {
+function block(parse: Parse): Block {
   return (context, session, args) => {
     const wanted = parse(context, args);
     return 'kind' in wanted ? wanted : blockOn(context, session, wanted);
@@ -88,7 +88,7 @@ function block(parse: Parse): NonNullable<ServerCommand['block']> {
 }
 
 /** Answers with the present numbers. */
-function runAtOnce(parse: Parse): ServerCommand['run'] {
+function runAtOnce(parse: Parse): Run {
   return (context, session, args) => {
     const wanted = parse(context, args);
     if ('kind' in wanted) return wanted;
@@ -129,4 +129,4 @@ export const waitCommands = [
     run: runAtOnce(parseWaitaof),
     block: block(parseWaitaof),
   },
-] as const satisfies readonly ServerCommand[];
+] as const satisfies readonly CommandRow[];
