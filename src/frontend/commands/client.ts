@@ -539,7 +539,7 @@ const subcommands: Subcommands = {
   caching: {
     ...usual,
     arity: 3,
-    arguments: [arg.oneOf('mode', [arg.token('YES'), arg.token('NO')])],
+    arguments: [arg.oneOfTokens('mode', ['YES', 'NO'])],
     since: '6.0.0',
     summary: 'Choose whether the keys of the next command are tracked.',
     run: caching,
@@ -603,7 +603,7 @@ const subcommands: Subcommands = {
               since: '6.2.0',
               ...arg.optional,
             }),
-            arg.oneOf('skipme', [arg.token('YES'), arg.token('NO')], {
+            arg.oneOfTokens('skipme', ['YES', 'NO'], {
               token: 'SKIPME',
               ...arg.optional,
             }),
@@ -622,15 +622,11 @@ const subcommands: Subcommands = {
     ...administrative,
     arity: -2,
     arguments: [
-      arg.oneOf(
-        'client-type',
-        [arg.token('NORMAL'), arg.token('MASTER'), arg.token('REPLICA'), arg.token('PUBSUB')],
-        {
-          token: 'TYPE',
-          since: '5.0.0',
-          ...arg.optional,
-        },
-      ),
+      arg.oneOfTokens('client-type', ['NORMAL', 'MASTER', 'REPLICA', 'PUBSUB'], {
+        token: 'TYPE',
+        since: '5.0.0',
+        ...arg.optional,
+      }),
       arg.integer('client-id', { token: 'ID', since: '6.2.0', ...arg.optionalMultiple }),
     ],
     tips: ['nondeterministic_output'],
@@ -642,7 +638,7 @@ const subcommands: Subcommands = {
   'no-evict': {
     ...administrative,
     arity: 3,
-    arguments: [arg.oneOf('enabled', [arg.token('ON'), arg.token('OFF')])],
+    arguments: [arg.oneOfTokens('enabled', ['ON', 'OFF'])],
     since: '7.0.0',
     summary: 'Mark this client in CLIENT LIST: no client is ever evicted.',
     complexity: 'O(1)',
@@ -651,7 +647,7 @@ const subcommands: Subcommands = {
   'no-touch': {
     ...usual,
     arity: 3,
-    arguments: [arg.oneOf('enabled', [arg.token('ON'), arg.token('OFF')])],
+    arguments: [arg.oneOfTokens('enabled', ['ON', 'OFF'])],
     since: '7.2.0',
     summary: 'Choose whether commands of this client count as uses of their keys.',
     run: setSwitch('isNoTouch'),
@@ -661,7 +657,7 @@ const subcommands: Subcommands = {
     arity: -3,
     arguments: [
       arg.integer('timeout'),
-      arg.oneOf('mode', [arg.token('WRITE'), arg.token('ALL')], {
+      arg.oneOfTokens('mode', ['WRITE', 'ALL'], {
         since: '6.2.0',
         ...arg.optional,
       }),
@@ -675,7 +671,7 @@ const subcommands: Subcommands = {
   reply: {
     ...usual,
     arity: 3,
-    arguments: [arg.oneOf('action', [arg.token('ON'), arg.token('OFF'), arg.token('SKIP')])],
+    arguments: [arg.oneOfTokens('action', ['ON', 'OFF', 'SKIP'])],
     since: '3.2.0',
     summary: 'Choose whether this client gets replies.',
     run: reply,
@@ -707,7 +703,7 @@ const subcommands: Subcommands = {
     ...usual,
     arity: -3,
     arguments: [
-      arg.oneOf('status', [arg.token('ON'), arg.token('OFF')]),
+      arg.oneOfTokens('status', ['ON', 'OFF']),
       arg.integer('client-id', { token: 'REDIRECT', ...arg.optional }),
       arg.string('prefix', { token: 'PREFIX', flags: ['optional', 'multiple', 'multiple_token'] }),
       arg.token('BCAST', arg.optional),
@@ -732,7 +728,7 @@ const subcommands: Subcommands = {
     arity: -3,
     arguments: [
       arg.integer('client-id'),
-      arg.oneOf('unblock-type', [arg.token('TIMEOUT'), arg.token('ERROR')], arg.optional),
+      arg.oneOfTokens('unblock-type', ['TIMEOUT', 'ERROR'], arg.optional),
     ],
     since: '5.0.0',
     summary: 'End the wait of a client that is blocked.',

@@ -304,7 +304,7 @@ const subcommands: Subcommands = {
   delslotsrange: slotsAreGivenOut,
   failover: {
     arity: -2,
-    arguments: [arg.oneOf('options', [arg.token('FORCE'), arg.token('TAKEOVER')], arg.optional)],
+    arguments: [arg.oneOfTokens('options', ['FORCE', 'TAKEOVER'], arg.optional)],
     flags: ['no_async_loading', 'admin', 'stale'],
     since: '3.0.0',
     summary: 'Let this replica lead its group.',

@@ -30,7 +30,7 @@ const helpLines = [
 const subcommands: Subcommands = {
   debug: {
     arity: 3,
-    arguments: [arg.oneOf('mode', [arg.token('YES'), arg.token('SYNC'), arg.token('NO')])],
+    arguments: [arg.oneOfTokens('mode', ['YES', 'SYNC', 'NO'])],
     flags: ['noscript'],
     since: '3.2.0',
     summary: 'Return an error: scripts cannot be debugged.',

@@ -28,7 +28,7 @@ export const shutdownCommand: CommandRow = {
   name: 'shutdown',
   arity: -1,
   arguments: [
-    arg.oneOf('save-selector', [arg.token('NOSAVE'), arg.token('SAVE')], arg.optional),
+    arg.oneOfTokens('save-selector', ['NOSAVE', 'SAVE'], arg.optional),
     ...['NOW', 'FORCE', 'ABORT'].map((word) =>
       arg.token(word, { since: '7.0.0', ...arg.optional }),
     ),

@@ -130,7 +130,7 @@ export const slotStats: Subcommand = {
         [
           arg.string('metric'),
           arg.integer('limit', { token: 'LIMIT', ...arg.optional }),
-          arg.oneOf('order', [arg.token('ASC'), arg.token('DESC')], arg.optional),
+          arg.oneOfTokens('order', ['ASC', 'DESC'], arg.optional),
         ],
         { token: 'ORDERBY' },
       ),
