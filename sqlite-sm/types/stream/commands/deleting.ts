@@ -73,6 +73,7 @@ const facts = {
   flags: ['write', 'fast'],
   group: 'stream',
   applyVersion: 11,
+  since: '8.2.0',
   keyEvents: [],
 } as const;
 
@@ -82,7 +83,6 @@ export const deletingCommands = commandRows(facts, [
     arity: -6,
     arguments: [arg.key(), arg.string('group'), policyArgument, idsArgument],
     keySpecs: [firstKey('RW', 'update', 'delete')],
-    since: '8.2.0',
     summary: 'Acknowledge entries and delete them.',
     complexity,
     run: (keyspace, args) => deleteIds(keyspace, args, args[2]),
@@ -92,7 +92,6 @@ export const deletingCommands = commandRows(facts, [
     arity: -5,
     arguments: [arg.key(), policyArgument, idsArgument],
     keySpecs: [firstKey('RW', 'delete')],
-    since: '8.2.0',
     summary: 'Delete entries, with a policy for those that consumer groups still need.',
     complexity,
     run: (keyspace, args) => deleteIds(keyspace, args),

@@ -157,7 +157,7 @@ const newIdArgument: arg.Argument = arg.oneOf('id-selector', [
   { ...arg.token('$'), name: 'new-id' },
 ]);
 
-const facts = { group: 'stream', applyVersion: 3 } as const;
+const facts = { group: 'stream', applyVersion: 3, since: '5.0.0' } as const;
 
 const subcommands = commandRows(facts, [
   {
@@ -172,7 +172,6 @@ const subcommands = commandRows(facts, [
     ],
     flags: ['write', 'denyoom'],
     keySpecs: [secondKey('RW', 'insert')],
-    since: '5.0.0',
     summary: 'Add a consumer group to a stream.',
     complexity: 'O(1)',
     run: create,
@@ -194,7 +193,6 @@ const subcommands = commandRows(facts, [
     arguments: [arg.key(), arg.string('group'), arg.string('consumer')],
     flags: ['write'],
     keySpecs: [secondKey('RW', 'delete')],
-    since: '5.0.0',
     summary: 'Delete a consumer, with what is pending for it.',
     complexity: 'O(N) for N entries that are pending for it',
     run: deleteConsumer,
@@ -205,7 +203,6 @@ const subcommands = commandRows(facts, [
     arguments: [arg.key(), arg.string('group')],
     flags: ['write'],
     keySpecs: [secondKey('RW', 'delete')],
-    since: '5.0.0',
     summary: 'Delete a consumer group, with its consumers.',
     complexity: 'O(N) for N entries that are pending in it',
     run: destroy,
@@ -215,7 +212,6 @@ const subcommands = commandRows(facts, [
     arity: 2,
     flags: ['loading', 'stale'],
     keySpecs: [],
-    since: '5.0.0',
     summary: 'Explain the subcommands.',
     complexity: 'O(1)',
     run: (keyspace) => helpReply(keyspace, 'XGROUP', helpLines),
@@ -235,7 +231,6 @@ const subcommands = commandRows(facts, [
     ],
     flags: ['write'],
     keySpecs: [secondKey('RW', 'update')],
-    since: '5.0.0',
     summary: 'Set the entry after which a consumer group goes on.',
     complexity: 'O(1)',
     run: setId,
@@ -246,7 +241,6 @@ export const groupCommand = containerRow(
   {
     ...facts,
     name: 'xgroup',
-    since: '5.0.0',
     summary: 'Make, change and delete consumer groups.',
     isLogged: true,
     keyEvents: xgroupEvents,

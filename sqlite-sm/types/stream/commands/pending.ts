@@ -326,14 +326,13 @@ function xautoclaim(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   return [formatId(next), claimed, deleted];
 }
 
-export const pendingCommands = commandRows({ group: 'stream', applyVersion: 3 }, [
+export const pendingCommands = commandRows({ group: 'stream', applyVersion: 3, since: '5.0.0' }, [
   {
     name: 'xack',
     arity: -4,
     arguments: [arg.key(), arg.string('group'), arg.string('id', arg.multiple)],
     flags: ['write', 'fast'],
     keySpecs: [firstKey('RW', 'update')],
-    since: '5.0.0',
     summary: 'Acknowledge entries, which are then no longer pending.',
     complexity: 'O(M log N) for M entries, N pending',
     run: xack,
@@ -379,7 +378,6 @@ export const pendingCommands = commandRows({ group: 'stream', applyVersion: 3 },
     flags: ['write', 'fast'],
     keySpecs: [firstKey('RW', 'update')],
     tips: ['nondeterministic_output'],
-    since: '5.0.0',
     summary: 'Give a consumer entries that are pending for others.',
     complexity: 'O(M log N) for M entries, N pending',
     run: xclaim,
@@ -406,7 +404,6 @@ export const pendingCommands = commandRows({ group: 'stream', applyVersion: 3 },
     flags: ['readonly'],
     keySpecs: [firstKey('RO', 'access')],
     tips: ['nondeterministic_output'],
-    since: '5.0.0',
     summary: 'Show which entries a consumer group has got and not acknowledged.',
     complexity: 'O(log N + M) for N entries pending, M looked at',
     run: xpending,
