@@ -165,14 +165,25 @@ export class ClusterView {
   }
 }
 
-function slotsByOwner(owners: Uint16Array): ReadonlyMap<number, readonly SlotRange[]> {
-  const slots = new Map<number, SlotRange[]>();
-  for (let first = 0, end = 1; first < slotCount; first = end, end += 1) {
-    const owner = owners[first]!;
-    while (end < slotCount && owners[end] === owner) end += 1;
-    const ranges = slots.get(owner);
-    if (ranges === undefined) slots.set(owner, [[first, end - 1]]);
-    else ranges.push([first, end - 1]);
+/**
+ * The ranges of each owner, also of 0, as far as they are among `slots`. It looks at no other
+ * slots, because there may be many groups.
+ */
+export function slotsByOwner(
+  owners: Uint16Array,
+  slots: readonly SlotRange[] = [[0, slotCount - 1]],
+): Map<number, readonly SlotRange[]> {
+  const ranges = new Map<number, SlotRange[]>();
+  for (const [first, last] of slots) {
+    for (let begin = first; begin <= last; ) {
+      const owner = owners[begin]!;
+      let end = begin + 1;
+      while (end <= last && owners[end] === owner) end += 1;
+      const own = ranges.get(owner);
+      if (own === undefined) ranges.set(owner, [[begin, end - 1]]);
+      else own.push([begin, end - 1]);
+      begin = end;
+    }
   }
-  return slots;
+  return ranges;
 }

@@ -23,7 +23,7 @@ export {
   type ServerAddress,
   type ServerRecord,
 } from './cluster-map.js';
-export { ClusterView } from './cluster-view.js';
+export { ClusterView, slotsByOwner } from './cluster-view.js';
 export { cutName, cutsMax, haveCommonSlots, isNoCut, noCut, sizeOfCut } from './cut.js';
 export { ephemeralPortsWarning } from './ephemeral-ports.js';
 export {

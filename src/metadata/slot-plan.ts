@@ -5,7 +5,7 @@
 // rest (src/group/slots/slot-mover.ts).
 
 import { type SlotRange, slotCount } from '../../sqlite-sm/internal.js';
-import type { GroupRecord } from '../cluster/index.js';
+import { type GroupRecord, slotsByOwner } from '../cluster/index.js';
 import type { GroupReport, SlotStep, SlotTask } from './group-report.js';
 import type { MetadataState } from './metadata-state.js';
 
@@ -25,30 +25,12 @@ export function groupsBySlot(records: readonly GroupSlots[]): SlotGroups {
   return groups;
 }
 
-/** The ranges of each group that has any. */
-export function slotsByGroup(groups: SlotGroups): ReadonlyMap<number, readonly SlotRange[]> {
-  return slotsWithin(groups, [[0, slotCount - 1]]);
-}
-
-/**
- * As far as they are among `slots`. It looks at no other slots, because there may be many groups.
- */
-function slotsWithin(
+/** The ranges of each group that has any. With `slots`, as far as they are among these. */
+export function slotsByGroup(
   groups: SlotGroups,
-  slots: readonly SlotRange[],
+  slots?: readonly SlotRange[],
 ): ReadonlyMap<number, readonly SlotRange[]> {
-  const ranges = new Map<number, SlotRange[]>();
-  for (const [first, last] of slots) {
-    for (let begin = first; begin <= last; ) {
-      const group = groups[begin] as number;
-      let end = begin + 1;
-      while (end <= last && groups[end] === group) end += 1;
-      const own = ranges.get(group);
-      if (own === undefined) ranges.set(group, [[begin, end - 1]]);
-      else own.push([begin, end - 1]);
-      begin = end;
-    }
-  }
+  const ranges = slotsByOwner(groups, slots);
   ranges.delete(0);
   return ranges;
 }
@@ -92,7 +74,7 @@ export function slotMoves({
   if (slotPlans.length === 0) return [];
   const plans = groupsBySlot(slotPlans);
   return map.groups.flatMap(({ group: from, slots: owned }) =>
-    [...slotsWithin(plans, owned)].map(([to, slots]) => ({ from, to, slots })),
+    [...slotsByGroup(plans, owned)].map(([to, slots]) => ({ from, to, slots })),
   );
 }
 
@@ -124,7 +106,7 @@ export function slotTasksOf({
   if (areMovesPaused === true || slotPlans.length === 0) return () => [];
   const plans = groupsBySlot(slotPlans);
   return ({ group, slots = [] }) =>
-    [...slotsWithin(plans, slots)]
+    [...slotsByGroup(plans, slots)]
       .filter(([target]) => target !== group)
       .map(([target, planned]) => ({ target, slots: planned }))
       .sort((a, b) => a.target - b.target);

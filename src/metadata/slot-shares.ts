@@ -49,11 +49,7 @@ function stayingGroups({ map, leavingGroups = [] }: SlotState): number[] {
 
 /** The owner of each slot when all plans are carried out. */
 function plannedOwners({ map, slotPlans = [] }: SlotState): SlotGroups {
-  const owners = groupsBySlot(map.groups);
-  for (const [slot, group] of groupsBySlot(slotPlans).entries()) {
-    if (group !== 0) owners[slot] = group;
-  }
-  return owners;
+  return groupsBySlot([...map.groups, ...slotPlans]);
 }
 
 function sizesOf(owners: SlotGroups, groups: readonly number[]): Map<number, number> {
