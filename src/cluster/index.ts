@@ -57,6 +57,7 @@ export {
   readIntroduction,
 } from './introduction.js';
 export { allMembers, groupMemberOf, memberOf } from './members.js';
+export { parseObject } from './parse-object.js';
 export {
   type ClusterReport,
   type HistoryReport,

@@ -21,6 +21,7 @@ import { type Access, AdminClient, AdminReplyError, onlyTls } from '../client/in
 import { type Address, addressText } from '../options/index.js';
 import { busPortOffset } from './cluster-map.js';
 import type { FoundingPlan } from './first-layout.js';
+import { parseObject } from './parse-object.js';
 
 /** The facts that a server tells about itself. */
 export interface Introduction {
@@ -90,7 +91,7 @@ export function readIntroduction(
   secrets: readonly string[],
   nonce: string,
 ): { readonly introduction: Introduction } | { readonly problem: string } {
-  const parsed = parseObject(text);
+  const parsed = parseObject<Partial<Introduction & { proof: unknown }>>(text);
   if (parsed === undefined) return { problem: 'it does not identify itself' };
   const { proof, ...introduction } = parsed;
   if (introduction.format !== 1 && introduction.format !== 2) {
@@ -114,19 +115,7 @@ export function candidateText(candidate: object): string {
 
 /** Undefined when the text is not from `candidateText`. */
 export function readCandidate(text: string): object | undefined {
-  return parseObject(text)?.candidate;
-}
-
-function parseObject(
-  text: string,
-): Partial<Introduction & { proof: unknown; candidate: object }> | undefined {
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(text);
-  } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error;
-  }
-  return typeof parsed === 'object' && parsed !== null ? parsed : undefined;
+  return parseObject<{ candidate?: object }>(text)?.candidate;
 }
 
 /** Whether this comes from a server of the cluster, or one that may join it. */

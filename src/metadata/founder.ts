@@ -2,7 +2,12 @@
 
 import { join } from 'node:path';
 import { type RaftEffects, readText, replaceText, sleep } from '../../raft/internal.js';
-import type { FoundingPlan, Introduction, ServerAddress } from '../cluster/index.js';
+import {
+  type FoundingPlan,
+  type Introduction,
+  parseObject,
+  type ServerAddress,
+} from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
 import {
   type Candidate,
@@ -152,12 +157,8 @@ function readState({ directory, effects }: FounderOptions): FounderState | undef
   const path = founderStatePath(directory);
   const text = readText(effects.files, path);
   if (text === undefined) return undefined;
-  try {
-    const state = JSON.parse(text) as FounderState | null;
-    if (state !== null && hasIds(state)) return state;
-  } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error;
-  }
+  const state = parseObject<FounderState>(text);
+  if (state !== undefined && hasIds(state)) return state;
   throw new DirectoryError(`Cannot read "${path}": it is damaged. Give an empty directory`);
 }
 

@@ -7,7 +7,7 @@
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { type Files, readText, replaceText } from '../../raft/internal.js';
-import type { ClusterMap } from '../cluster/index.js';
+import { type ClusterMap, parseObject } from '../cluster/index.js';
 import type { User } from '../users/index.js';
 
 export function mapPath(directory: string): string {
@@ -22,14 +22,9 @@ export function readMap(
 ): ClusterMap | undefined {
   const text = readText(files, mapPath(directory));
   if (text === undefined) return undefined;
-  try {
-    const map = JSON.parse(text) as ClusterMap | null;
-    const isMap = Array.isArray(map?.servers) && Array.isArray(map.groups);
-    return isMap && map.clusterId === clusterId ? map : undefined;
-  } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error;
-    return undefined;
-  }
+  const map = parseObject<ClusterMap>(text);
+  const isMap = Array.isArray(map?.servers) && Array.isArray(map.groups);
+  return isMap && map.clusterId === clusterId ? map : undefined;
 }
 
 /** The file is durable when this returns. */
