@@ -127,19 +127,9 @@ function encode({ fatal, ...note }: Note, replicaId: string): Buffer {
 
 function decode(bytes: Buffer, replicaId: string): Note | undefined {
   if (bytes.toString('latin1', 0, crcLength) !== checksum(bytes)) return undefined;
-  const found = JSON.parse(bytes.toString('utf8', crcLength)) as Note & {
-    readonly format: number;
-    readonly replicaId: string;
-  };
-  if (found.format !== format || found.replicaId !== replicaId) return undefined;
-  const { version, memoryBytes, applying, executedIndex, fatal } = found;
-  return {
-    version,
-    memoryBytes,
-    fatal,
-    ...(applying !== undefined && { applying }),
-    ...(executedIndex !== undefined && { executedIndex }),
-  };
+  const text = bytes.toString('utf8', crcLength);
+  const { format: found, replicaId: writer, ...note } = JSON.parse(text);
+  return found === format && writer === replicaId ? (note as Note) : undefined;
 }
 
 function checksum(bytes: Buffer): string {
