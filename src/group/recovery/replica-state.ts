@@ -4,6 +4,7 @@
 
 import fs from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import type { Logger } from 'pino';
 import {
   type FileIdentity,
@@ -15,14 +16,11 @@ import {
   type ReplicaIdentity,
   type Snapshot,
   SnapshotStore,
-  type Storage,
   snapshotBytes,
 } from '../../../raft/internal.js';
 import {
-  type Disk,
   isRepairable,
   type KeyspaceCounts,
-  type OpenedDisk,
   SqliteStateMachine,
   ThreadDisk,
 } from '../../../sqlite-sm/internal.js';
@@ -93,13 +91,10 @@ async function openFiles(
   const common = { identity, files: nodeFiles, chance: nodeChance, onWarning };
   // It loads its modules while the log is read here.
   startDiskThread();
-  const storage = await new Promise<Storage>((resolve, reject) => {
-    openStorageInBackground(
-      { ...common, directory, timers: nodeTimers, maxSegmentFileSize, defersCheck: true },
-      voteFile,
-      (error, opened) => (opened === undefined ? reject(error) : resolve(opened)),
-    );
-  });
+  const storage = (await promisify(openStorageInBackground)(
+    { ...common, directory, timers: nodeTimers, maxSegmentFileSize, defersCheck: true },
+    voteFile,
+  ))!;
   try {
     const snapshotsPath = join(directory, 'snapshots');
     await removeUnfinished(snapshotsPath);
@@ -182,12 +177,8 @@ async function openMachine(
     restoreFrom,
     onRestoreProgress: restoreProgress((fields) => log.info(fields, 'restoring a snapshot')),
   };
-  const opened = await new Promise<OpenedDisk<Disk>>((resolve, reject) => {
-    ThreadDisk.open(
-      { ...diskOptions, port: connectToDiskThread(), fetcher, onFatal },
-      (error, disk) => (disk === undefined ? reject(error) : resolve(disk)),
-    );
-  });
+  const port = connectToDiskThread();
+  const opened = await promisify(ThreadDisk.open)({ ...diskOptions, port, fetcher, onFatal });
   const machine = new SqliteStateMachine(
     {
       ...diskOptions,
@@ -206,7 +197,7 @@ async function openMachine(
             : 'a command failed because of a bug in Holt',
         ),
     },
-    opened,
+    opened!,
   );
   const { startedFrom, startReason, appliedIndex } = machine;
   log.info({ startedFrom, startReason, appliedIndex }, 'state opened');

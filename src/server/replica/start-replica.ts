@@ -1,5 +1,6 @@
 // Opens the files and ports of a replica. `assemble.ts` connects its parts.
 
+import { promisify } from 'node:util';
 import {
   Bus,
   type BusOptions,
@@ -92,7 +93,7 @@ export async function startReplica(
   }
 }
 
-function listenOnBus(
+async function listenOnBus(
   config: ReplicaConfig,
   { network, watchdog }: ReplicaEvents,
   log: Logger,
@@ -101,31 +102,24 @@ function listenOnBus(
 ): Promise<Bus> {
   const addresses = parseBind(config.options.bind);
   const port = config.self.busPort;
-  return new Promise((resolve, reject) => {
-    Bus.listen(
-      {
-        identity: identityOf(config),
-        host: addresses[0]!.host,
-        port,
-        ownerVersion: applyVersionMax,
-        secret: Buffer.from(config.options.busSecret),
-        heartbeatPeriodMs: config.options.heartbeatPeriodMs,
-        network: networkOn(addresses, network, (host, reason) =>
-          log.warn({ host, port, reason }, 'skipping an unavailable address for peers'),
-        ),
-        timers: nodeTimers,
-        clock: nodeClock,
-        chance: nodeChance,
-        pool: bufferPool,
-        watchdog,
-        onOwnerConnection,
-        onEvent: ({ level, text, peer }) =>
-          log[level]({ peer: peer === undefined ? undefined : (names.get(peer) ?? peer) }, text),
-      },
-      (error, bus) => {
-        if (error !== undefined) reject(error);
-        else resolve(bus!);
-      },
-    );
+  const bus = await promisify(Bus.listen)({
+    identity: identityOf(config),
+    host: addresses[0]!.host,
+    port,
+    ownerVersion: applyVersionMax,
+    secret: Buffer.from(config.options.busSecret),
+    heartbeatPeriodMs: config.options.heartbeatPeriodMs,
+    network: networkOn(addresses, network, (host, reason) =>
+      log.warn({ host, port, reason }, 'skipping an unavailable address for peers'),
+    ),
+    timers: nodeTimers,
+    clock: nodeClock,
+    chance: nodeChance,
+    pool: bufferPool,
+    watchdog,
+    onOwnerConnection,
+    onEvent: ({ level, text, peer }) =>
+      log[level]({ peer: peer === undefined ? undefined : (names.get(peer) ?? peer) }, text),
   });
+  return bus!;
 }
