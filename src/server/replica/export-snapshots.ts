@@ -13,18 +13,14 @@ export interface ExportingReplica {
 }
 
 export function snapshotsForExports(replica: ExportingReplica): TakeSnapshot {
-  return (done, cut) => {
-    take(replica, cut).then(done, ({ message }: Error) => done(message));
-  };
-}
-
-async function take(
-  replica: ExportingReplica,
-  cut: string | undefined,
-): Promise<KeptSnapshot | string> {
   const { offer } = replica;
-  if (!(await offer.confirmState())) return 'no leader confirms that it has all writes';
-  return keep(replica, await offer.leaseSnapshot(cut));
+  const take = async (cut: string | undefined): Promise<KeptSnapshot | string> => {
+    if (!(await offer.confirmState())) return 'no leader confirms that it has all writes';
+    return keep(replica, await offer.leaseSnapshot(cut));
+  };
+  return (done, cut) => {
+    take(cut).then(done, ({ message }: Error) => done(message));
+  };
 }
 
 function keep({ node, offer, disk }: ExportingReplica, snapshot: Snapshot): KeptSnapshot {
