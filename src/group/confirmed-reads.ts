@@ -25,29 +25,15 @@ import {
   type SqliteStateMachine,
 } from '../../sqlite-sm/internal.js';
 import { type PendingRead, ReadBatch, TransactionRead, WatchRead } from '../link/index.js';
-import type { ExecutionTimes, Statistics } from '../statistics/index.js';
 import { ColdReads } from './cold/cold-reads.js';
 import { PostponedReads } from './cold/postponed-reads.js';
 import { reportSlow, reportTime } from './command-times.js';
-import { ReadBatchRunner } from './read-batch-runner.js';
+import { ReadBatchRunner, type RunnerOptions } from './read-batch-runner.js';
 import { chargeCalls, chargeRecord, type Sample } from './reports/request-load.js';
 
-export interface ConfirmedReadsOptions {
-  readonly machine: Pick<
-    SqliteStateMachine,
-    | 'isMidEntry'
-    | 'reader'
-    | 'ownsSlot'
-    | 'hasMovedSlots'
-    | 'ownedSlots'
-    | 'twoPhase'
-    | 'cold'
-    | 'coldForecast'
-  >;
-  readonly statistics: Statistics;
-  readonly times: ExecutionTimes;
-  /** A monotonic clock. */
-  readonly nowMicroseconds: () => number;
+export interface ConfirmedReadsOptions extends RunnerOptions {
+  readonly machine: RunnerOptions['machine'] &
+    Pick<SqliteStateMachine, 'isMidEntry' | 'hasMovedSlots'>;
   /** False while there is no readable state. */
   readonly isReadable: () => boolean;
   /** True: its slots are locked by a two-phase commit, and it is run again later. */

@@ -18,7 +18,8 @@ import type { Measurements } from '../statistics/index.js';
 import type { PostponedReads } from './cold/postponed-reads.js';
 import { chargeCalls } from './reports/request-load.js';
 
-interface RunnerOptions extends Pick<Measurements, 'statistics' | 'times' | 'nowMicroseconds'> {
+export interface RunnerOptions
+  extends Pick<Measurements, 'statistics' | 'times' | 'nowMicroseconds'> {
   readonly machine: Pick<
     SqliteStateMachine,
     'reader' | 'ownsSlot' | 'ownedSlots' | 'twoPhase' | 'cold' | 'coldForecast'

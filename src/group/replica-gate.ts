@@ -6,15 +6,14 @@
 // It needs no sockets, so the simulation runs it unchanged.
 
 import type { Clock, RaftNode, Timers } from '../../raft/internal.js';
-import type { Reply } from '../../resp/internal.js';
 import type {
   SearchEngine,
   SlotRange,
   SqliteStateMachine,
   WriteLimit,
 } from '../../sqlite-sm/internal.js';
-import type { HistoryStart, Topology } from '../cluster/index.js';
-import type { KeyCounts, KeyEvents, PendingCommand, PendingRead } from '../link/index.js';
+import type { HistoryStart } from '../cluster/index.js';
+import type { KeyCounts, PendingRead } from '../link/index.js';
 import { memoryShares, type ServerOptions } from '../options/index.js';
 import type { Measurements } from '../statistics/index.js';
 import { Admission } from './admission.js';
@@ -23,19 +22,22 @@ import type { Capacity } from './capacity/capacity.js';
 import { ConfirmedReads } from './confirmed-reads.js';
 import type { GroupVersion } from './group-version.js';
 import type { PortEvents } from './port-events.js';
-import { Replies } from './replies.js';
+import { Replies, type RepliesOptions } from './replies.js';
 import { ScriptWatch } from './script-watch.js';
 import { ReplicaSearch, type SearchSurroundings } from './search/replica-search.js';
 import type { CrossGroupHandler } from './sessions/cross-group-requests.js';
+import type { LinkGroup } from './sessions/link-group.js';
 import { LinkPort } from './sessions/link-port.js';
 import type { ServedSlots } from './slots/served-slots.js';
 import { LockedReads } from './two-phase-commit/locked-reads.js';
 import { SlotLocks } from './two-phase-commit/slot-locks.js';
 
-export interface ReplicaGateOptions extends PortEvents {
+export interface ReplicaGateOptions
+  extends PortEvents,
+    Pick<RepliesOptions, 'topology' | 'onTrackedRead'>,
+    Pick<LinkGroup, 'onWantsEvents' | 'keptEvents' | 'onEvent'> {
   readonly node: RaftNode;
   readonly machine: SqliteStateMachine;
-  readonly topology: Topology;
   /** Omitted: no slots move. */
   readonly slots?: Pick<ServedSlots, 'owns' | 'ownerOf' | 'isReady'>;
   readonly versions: GroupVersion;
@@ -45,17 +47,10 @@ export interface ReplicaGateOptions extends PortEvents {
   readonly measurements: Measurements;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** A read was answered whose client wants to be told when the keys change. */
-  readonly onTrackedRead?: (pending: PendingCommand, reply: Reply) => void;
   /** Whether clients of the replica want to be told when keys change that they have read. */
   readonly isTracking?: () => boolean;
-  /** A proxy has begun or ceased to want key events. Omitted: there is none. */
-  readonly onWantsEvents?: () => void;
-  /** See `LinkGroup`. */
-  readonly keptEvents?: () => readonly KeyEvents[];
   readonly historyStart?: () => HistoryStart | undefined;
   readonly search: SearchSurroundings;
-  readonly onEvent: (level: 'info' | 'warn', text: string, fields: object) => void;
 }
 
 export class ReplicaGate {

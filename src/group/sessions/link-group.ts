@@ -25,7 +25,7 @@ export interface LinkGroup extends StatisticsSource {
   readonly twoPhase?: CrossGroupHandler;
   readonly markDirty: (link: ReplyTarget) => void;
   readonly monotonicMs: () => number;
-  /** A proxy has begun or ceased to want key events. */
+  /** A proxy has begun or ceased to want key events. Omitted: there are none. */
   readonly onWantsEvents?: () => void;
   /** Events that a proxy may have missed because it came late to this leader. */
   readonly keptEvents?: () => readonly KeyEvents[];

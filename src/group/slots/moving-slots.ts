@@ -10,17 +10,13 @@ import type { ServedSlots } from './served-slots.js';
 import { SlotMover, type SlotMoverOptions } from './slot-mover.js';
 import { SlotProgressMeter } from './slot-progress.js';
 
-export interface MovingSlotsOptions extends OwnLinkOptions {
-  readonly group: number;
+export interface MovingSlotsOptions
+  extends OwnLinkOptions,
+    Pick<SlotMoverOptions, 'group' | 'log' | 'useVersion' | 'clientCommands' | 'onDecided'> {
   readonly machine: SqliteStateMachine;
-  readonly log: SlotMoverOptions['log'];
   readonly served: Pick<ServedSlots, 'gate' | 'onDecided'>;
-  readonly useVersion: () => boolean;
-  readonly clientCommands: SlotMoverOptions['clientCommands'];
   readonly settings: OwnLinkOptions['settings'] & Readonly<Pick<ServerOptions, 'slotMoveRate'>>;
   readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs'>;
-  /** Clients that waited for a slot go on. */
-  readonly onDecided: () => void;
 }
 
 const lookMs = 500;
