@@ -1,7 +1,7 @@
 // What the rest of Holt imports. The package does not export this file, so new names go here.
 // Those of index.ts are public as `holt/raft`, and must keep working.
 
-export type { TermReport } from './core/index.js';
+export type { BacklogReport, TermReport } from './core/index.js';
 export { crc32 } from './crc32.js';
 export {
   DirectWrite,
@@ -22,6 +22,13 @@ export {
 } from './history/index.js';
 export * from './index.js';
 export { inspectVoteAndLog } from './inspection.js';
-export { segmentPath } from './log/index.js';
-export { PacedSender, SharedPace, uncheckedSlice } from './node/index.js';
+export { type LogDiskUse, openSegmentFile, plainNameOf, segmentPath } from './log/index.js';
+export {
+  type FollowerProgress,
+  type LogSpace,
+  membershipsAtStart,
+  PacedSender,
+  SharedPace,
+  uncheckedSlice,
+} from './node/index.js';
 export { checkStateJoinsLog, membershipAtStart, verifySnapshot } from './snapshot/index.js';

@@ -79,6 +79,11 @@ export interface StateMachine {
     done: (error: Error | undefined, written: WrittenSnapshot | undefined) => void,
   ): void;
   /**
+   * @internal As `writeSnapshot`, for a snapshot that nobody has asked for. It may lack the latest
+   * entries, if that lets it begin sooner.
+   */
+  writeRecentSnapshot?: StateMachine['writeSnapshot'];
+  /**
    * Replaces the state with that of a directory that `writeSnapshot` filled. Nothing is applied or
    * read until `done`; afterwards `appliedIndex`, `lastStamp` … are those of the snapshot. The
    * directory is not changed.

@@ -90,6 +90,7 @@ export { ColdCounts, coldReadBoundsMs } from './storage/cold-counts.js';
 export { Database, type WriteStatement } from './storage/database.js';
 export { checkMarker } from './storage/disk/marker.js';
 export type { RowFetch, RowFetcher } from './storage/disk/row-fetcher.js';
+export { sealDatabase, trustedEndOf } from './storage/disk/sealing.js';
 export { snapshotPath } from './storage/disk/snapshot.js';
 export { isRepairable } from './storage/error-kinds.js';
 export { ReadAhead } from './storage/read-ahead.js';

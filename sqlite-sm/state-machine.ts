@@ -530,6 +530,21 @@ export class SqliteStateMachine {
     this.#state.writeSnapshot(directory, done);
   }
 
+  /** @internal As `writeSnapshot`, but it may lack the latest entries if it then begins sooner. */
+  writeRecentSnapshot(
+    directory: string,
+    done: (error: Error | undefined, written: WrittenSnapshot | undefined) => void,
+  ): void {
+    this.#state.assertOpen();
+    this.#snapshotDirectory = directory;
+    this.#state.writeSnapshot(directory, done, true);
+  }
+
+  /** @internal A copy that is under way no longer yields to writes. */
+  hurrySnapshot(): void {
+    this.#state.hurrySnapshot();
+  }
+
   /**
    * The snapshot under way has no entry that is applied from now on. Its file is made when its
    * entry is chosen (storage/disk/snapshot-writer.ts).

@@ -68,15 +68,36 @@ groups:
         expr: holt_disk_low == 1
         labels: { severity: critical }
         annotations:
-          summary: "Server {{ $labels.instance }} is below min-free-disk."
+          summary: "Server {{ $labels.instance }} has no disk space for more data."
           description: "Free space on its disk, enlarge it, or delete keys."
       - alert: HoltDiskFillsUp
-        expr: predict_linear(holt_disk_free_bytes[6h], 86400) < holt_disk_min_free_bytes and holt_disk_free_bytes < 0.3 * holt_disk_total_bytes
+        expr: predict_linear((holt_disk_usable_bytes - holt_disk_needed_bytes)[6h:1m], 86400) < 0 and holt_disk_needed_bytes > 0.7 * holt_disk_usable_bytes
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "The disk of {{ $labels.instance }} will be full within a day."
+          summary: "The disk of {{ $labels.instance }} will be too small for its data within a day."
           description: "Enlarge the disk, or move replicas to other servers."
+      - alert: HoltHistoryCutShort
+        expr: holt_history_cut_short == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Undo does not reach back by `history-window` at {{ $labels.instance }}."
+          description: "Enlarge the disk, lower `history-window`, or use an archive."
+      - alert: HoltWritesSlowed
+        expr: rate(holt_writes_delayed_seconds_total[5m]) > 0.25
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The backlog {{ $labels.backlog }} slows writes at {{ $labels.instance }}."
+          description: "Run `holt status` for the cause and the remedy."
+      - alert: HoltVoterLeftBehind
+        expr: holt_voters_left_behind > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "A leader at {{ $labels.instance }} no longer waits for a slow follower."
+          description: "Run `holt status` for the server and the cause, because another failure would stop writes."
       - alert: HoltMemoryRunsOut
         expr: holt_value_memory_needed_bytes > 0.9 * holt_value_memory_limit_bytes
         for: 5m

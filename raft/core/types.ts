@@ -128,6 +128,16 @@ export interface MemoryUse {
   readonly groupLimit?: number;
 }
 
+/** How far a member is behind, and how much more its disk can take. */
+export interface BacklogReport {
+  /** Undefined while it cannot apply entries, as during the installation of a snapshot. */
+  readonly appliedIndex: LogIndex | undefined;
+  /** How fast its log may grow. It may be infinite. */
+  readonly logBytesPerSecond: number;
+  /** `low`: the data does not fit. `full`: it stores no commands at all. */
+  readonly disk: 'ok' | 'low' | 'full';
+}
+
 export interface HeartbeatReply extends Envelope {
   readonly kind: 'heartbeatReply';
   readonly round: number;
@@ -140,6 +150,8 @@ export interface HeartbeatReply extends Envelope {
   readonly memory?: MemoryUse;
   /** The entry that the sender cannot apply. The core ignores it, and release 0.1.0 has none. */
   readonly heldIndex?: LogIndex;
+  /** @internal The core ignores it, and releases before 0.24.0 do not send it. */
+  readonly backlog?: BacklogReport;
 }
 
 /** Campaign now: the leader hands over (dissertation §3.10). */

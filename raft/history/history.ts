@@ -4,18 +4,25 @@
 //   snapshots/ ──pruned────▶ history/ ──▶ deleted
 //   log/ ───────compacted──▶ history/ ──▶ reused as a new segment, or deleted
 //
-// Files are renamed, never copied. Raft does not know the directory: a start does not read it, and
-// no error in it stops the replica. A crash may lose any of its files, which shortens the history.
+// Files arrive by a rename. A segment that is mostly padding is then replaced by a packed copy.
+// Raft does not know the directory: a start does not read it, and no error in it stops the replica.
+// A crash may lose any of its files, which shortens the history.
 
 import { basename, join } from 'node:path';
 import type { LogIndex } from '../core/index.js';
 import type { Clock } from '../effects/effects.js';
 import { namesIn } from '../effects/file-access.js';
 import { attempt } from '../errors.js';
-import { type Journal, readFirstStamp, type SegmentFile } from '../log/index.js';
+import {
+  type Journal,
+  packedNameOf,
+  packSegment,
+  readFirstStamp,
+  type SegmentFile,
+} from '../log/index.js';
 import { type Snapshot, type SnapshotStore, snapshotBytes } from '../snapshot/index.js';
 import { type HistoryFiles, type HistoryPlace, listHistory } from './reading.js';
-import { type Base, basesToKeep, segmentsAfter, withoutGap } from './retention.js';
+import { type Base, basesToKeep, segmentsAfter, storedBytesOf, withoutGap } from './retention.js';
 
 export interface HistoryOptions extends HistoryPlace {
   readonly journal: Journal;
@@ -23,7 +30,8 @@ export interface HistoryOptions extends HistoryPlace {
   readonly clock: Pick<Clock, 'wallMs'>;
   /** With 0, only files in use are kept. */
   readonly windowMs: () => number;
-  readonly snapshotMinLogSize: number;
+  /** The space for the history and the log together. */
+  readonly bytesMax: () => number;
   readonly onWarning: (text: string) => void;
 }
 
@@ -35,6 +43,7 @@ export interface AcquiredHistory extends HistoryFiles {
 
 const emptyState = { index: 0, stamp: 0, byteLength: 0 };
 const removedPrefix = 'tmp-';
+const packingName = 'packing.tmp';
 
 export class History {
   readonly #options: HistoryOptions;
@@ -44,6 +53,10 @@ export class History {
   readonly #uses = new Set<ReadonlySet<string>>();
   /** The first one is being recycled or deleted. */
   readonly #unwanted: SegmentFile[] = [];
+  /** The numbers of the segments that packing was tried on. */
+  readonly #tried = new Set<number>();
+  #isPacking = false;
+  #isCutShort = false;
   #firstStamp: number | undefined;
   #isLoaded = false;
   #isStopped = false;
@@ -72,10 +85,13 @@ export class History {
   /** The size of the files that are kept only as history. */
   get byteLength(): number {
     this.#load();
-    return [
-      ...this.#snapshots.map(({ manifest }) => snapshotBytes(manifest)),
-      ...this.#segments.map(({ byteLength }) => byteLength),
-    ].reduce((sum, bytes) => sum + bytes, 0);
+    const ofSnapshots = this.#snapshots.reduce((sum, it) => sum + snapshotBytes(it.manifest), 0);
+    return ofSnapshots + storedBytesOf(this.#segments);
+  }
+
+  /** It begins later than the window does, because earlier files were deleted for their space. */
+  get isCutShort(): boolean {
+    return this.#isCutShort;
   }
 
   /** All usable files, also those that Raft still needs. The last entries may be uncommitted. */
@@ -94,11 +110,14 @@ export class History {
 
   /** Deletes unused files beyond the retention limits. Call it regularly: files also expire. */
   trim(): void {
-    const { clock, snapshotMinLogSize } = this.#options;
+    const { clock, bytesMax } = this.#options;
     const { bases, segments } = this.#usable();
     const windowMs = this.#options.windowMs();
-    const limits = { nowMs: clock.wallMs(), windowMs, snapshotMinLogSize };
-    const kept = windowMs === 0 ? [] : basesToKeep(bases, segments, limits);
+    const limits = { nowMs: clock.wallMs(), windowMs, bytesMax: bytesMax() };
+    const retained = basesToKeep(bases, segments, limits);
+    const kept = windowMs === 0 ? [] : retained.kept;
+    const coversWindow = kept[0] === undefined || kept[0].stamp <= limits.nowMs - windowMs;
+    this.#isCutShort = !coversWindow && (this.#isCutShort || retained.isCutShort);
     const wanted = new Set([
       ...kept.map(({ snapshot }) => snapshot),
       ...(kept[0] === undefined ? [] : segmentsAfter(segments, kept[0].index)),
@@ -108,6 +127,7 @@ export class History {
     for (const each of this.#segments) if (!stays(each)) this.#dropSegment(each);
     this.#snapshots = this.#snapshots.filter(stays);
     this.#segments = this.#segments.filter(stays);
+    this.#packNext();
   }
 
   stop(): void {
@@ -120,7 +140,8 @@ export class History {
     const segments = withoutGap([...this.#segments, ...journal.segmentFiles]);
     const ofSnapshots = [...this.#snapshots, ...store.all].map((snapshot) => {
       const { index, stamp } = snapshot.manifest;
-      return { index, stamp, byteLength: snapshotBytes(snapshot.manifest), snapshot };
+      const isCurrent = store.all.includes(snapshot);
+      return { index, stamp, byteLength: snapshotBytes(snapshot.manifest), isCurrent, snapshot };
     });
     const bases = [emptyState, ...ofSnapshots]
       .filter(({ index }) => index >= segments[0]!.previousIndex && index <= journal.lastIndex)
@@ -169,19 +190,63 @@ export class History {
     const error = attempt(() => {
       for (const name of namesIn(files, directory)) {
         if (name.startsWith(removedPrefix)) this.#removeTree(join(directory, name));
+        if (name === packingName) files.remove(join(directory, name));
       }
-      const { snapshots, segments } = listHistory(this.#options, (path, damage) => {
+      const { snapshots, segments, replaced } = listHistory(this.#options, (path, damage) => {
         onWarning(`Deleting a damaged file of the history: ${damage.message}`);
-        if (path.endsWith('.log')) files.removeLarge(path, (failure) => this.#warnIf(failure));
-        else this.#removeTree(path);
+        if (basename(path).startsWith('snapshot-')) this.#removeTree(path);
+        else files.removeLarge(path, (failure) => this.#warnIf(failure));
       });
+      for (const path of replaced) files.removeLarge(path, (failure) => this.#warnIf(failure));
       // A power loss during a rename may leave both names. Such a file still belongs to Raft.
       const own = new Set([...journal.segmentFiles, ...store.all].map((it) => basename(it.path)));
+      for (const { path } of journal.segmentFiles) own.add(packedNameOf(path));
       this.#snapshots = snapshots.filter(({ path }) => !own.has(basename(path)));
       this.#segments = segments.filter(({ path }) => !own.has(basename(path)));
       for (const { path } of segments) if (own.has(basename(path))) files.remove(path);
     });
     this.#warnIf(error);
+  }
+
+  /** One at a time. A segment in use stays as it is, because its reader knows its name and size. */
+  #packNext(): void {
+    if (this.#isPacking || this.#isStopped) return;
+    const source = this.#segments.find(
+      ({ packedBytes, segmentNumber, path }) =>
+        packedBytes === undefined && !this.#tried.has(segmentNumber) && !this.#isInUse(path),
+    );
+    if (source === undefined) return;
+    const { files, directory } = this.#options;
+    const targetPath = join(directory, packingName);
+    const path = this.#pathFor(packedNameOf(source.path));
+    const finish = (error: Error | undefined): void => {
+      this.#warnIf(error);
+      this.#isPacking = false;
+      this.#packNext();
+    };
+    const done = (packError: Error | undefined, packedBytes: number | undefined): void => {
+      // A successor of this object may own the directory by now.
+      if (this.#isStopped) return;
+      const isInUse = this.#isInUse(source.path);
+      if (isInUse) this.#tried.delete(source.segmentNumber);
+      const isWanted = this.#segments.includes(source) && !isInUse;
+      if (!isWanted || packError !== undefined || packedBytes === undefined) {
+        attempt(() => files.remove(targetPath));
+        return finish(isWanted ? packError : undefined);
+      }
+      const renameError = attempt(() => files.rename(targetPath, path));
+      if (renameError !== undefined) return done(renameError, undefined);
+      const packed = { ...source, path, packedBytes };
+      this.#segments = this.#segments.map((each) => (each === source ? packed : each));
+      // The original is deleted only when the name of its copy is durable.
+      files.syncDirectory(directory, (error) => {
+        if (error === undefined) this.#dropSegment(source);
+        finish(error);
+      });
+    };
+    this.#isPacking = true;
+    this.#tried.add(source.segmentNumber);
+    packSegment(files, { source, targetPath, done });
   }
 
   /** It loses its name first, so that half of it never looks like a snapshot. */
@@ -198,20 +263,21 @@ export class History {
   }
 
   #dropSegment(segment: SegmentFile): void {
+    this.#tried.delete(segment.segmentNumber);
     if (this.#unwanted.push(segment) === 1) this.#dropNext();
   }
 
   #dropNext(): void {
     const [segment] = this.#unwanted;
     if (segment === undefined || this.#isStopped) return;
-    const { journal, files, windowMs } = this.#options;
+    const { journal, files } = this.#options;
     const done = (error: Error | undefined): void => {
       this.#warnIf(error);
       this.#unwanted.shift();
       this.#dropNext();
     };
-    // Without a window the disk may be short of space, which a spare segment would not free.
-    if (windowMs() === 0 || !journal.recycle(segment, done)) files.removeLarge(segment.path, done);
+    const isReused = segment.packedBytes === undefined && journal.recycle(segment, done);
+    if (!isReused) files.removeLarge(segment.path, done);
   }
 
   #warnIf(error: Error | undefined): void {

@@ -3,9 +3,9 @@
 //   bases   B0 ─────────── B1 ──── B2 ──── newest      the empty state is a base too
 //   log     └─ segments without a gap ─────────▶ now
 //
-// B0 is dropped when B1 can replace it: B1 is older than the window, or a whole generation of log
-// lies between B1 and the newest snapshot. A generation is the log after which a snapshot is due by
-// size. A base that closely follows another adds nothing and is dropped, so frequent snapshots
+// B0 is dropped when B1 is older than the window, or when the files exceed the space that the owner
+// allows. Bases in between let the history shrink in steps, but each takes the space of the whole
+// state. So one is kept only after a window, or after a log of twice its size: frequent snapshots
 // neither shorten the history nor multiply its size.
 
 import type { LogIndex } from '../core/index.js';
@@ -15,6 +15,8 @@ export interface Base {
   readonly index: LogIndex;
   readonly stamp: number;
   readonly byteLength: number;
+  /** Raft still needs it, so it costs the history nothing. */
+  readonly isCurrent?: boolean;
 }
 
 interface Segment {
@@ -22,16 +24,17 @@ interface Segment {
   readonly previousIndex: LogIndex;
   readonly voidsEarlier: boolean;
   readonly byteLength: number;
+  readonly packedBytes?: number;
 }
 
 export interface RetentionLimits {
   readonly nowMs: number;
   readonly windowMs: number;
-  readonly snapshotMinLogSize: number;
+  /** For all segments, those of the log included, and the bases that are not current. */
+  readonly bytesMax: number;
 }
 
-/** Only whole segments between two bases are counted, so a generation looks a little smaller. */
-const generationShare = 3 / 4;
+const logBytesPerBaseByte = 2;
 
 /** The newest segments that form one log. Both lists are ascending. */
 export function withoutGap<Each extends Segment>(segments: readonly Each[]): Each[] {
@@ -51,38 +54,45 @@ export function segmentsAfter<Each extends Pick<Segment, 'previousIndex'>>(
   return first < 0 ? [] : segments.slice(first);
 }
 
-/** `bases`: ascending, and continued by `segments`. The newest one is always kept. */
+/**
+ * `bases`: ascending, and continued by `segments`. The newest one is always kept. `isCutShort`: a
+ * base that the window needs was dropped for its space.
+ */
 export function basesToKeep<Each extends Base>(
   bases: readonly Each[],
   segments: readonly Segment[],
-  { nowMs, windowMs, snapshotMinLogSize }: RetentionLimits,
-): Each[] {
+  { nowMs, windowMs, bytesMax }: RetentionLimits,
+): { readonly kept: Each[]; readonly isCutShort: boolean } {
   const newest = bases.at(-1);
-  if (newest === undefined) return [];
-  // The largest base counts, so that deleting the data does not shrink the history that has it.
-  const generationBytes = Math.max(snapshotMinLogSize, ...bases.map((it) => it.byteLength / 2));
-  const isGenerationApart = (earlier: Base, later: Base): boolean =>
-    bytesBetween(segments, earlier.index, later.index) > generationShare * generationBytes;
+  if (newest === undefined) return { kept: [], isCutShort: false };
   const first = bases.findLastIndex(
-    (base) =>
-      base.index === bases[0]!.index ||
-      base.stamp <= nowMs - windowMs ||
-      isGenerationApart(base, newest),
+    (base) => base.index === bases[0]!.index || base.stamp <= nowMs - windowMs,
   );
-  const kept = [bases[first]!];
-  for (const base of bases.slice(first + 1)) {
-    const previous = kept.at(-1)!;
-    const isApart = base.stamp - previous.stamp >= windowMs || isGenerationApart(previous, base);
-    if (base === newest || (isApart && base.index < newest.index)) kept.push(base);
+  const bytesAfter = new Map(
+    bases.map((base) => [base, storedBytesOf(segmentsAfter(segments, base.index))]),
+  );
+  const keptFrom = (oldest: number): Each[] => {
+    const kept = [bases[oldest]!];
+    for (const base of bases.slice(oldest + 1)) {
+      const previous = kept.at(-1)!;
+      const logBytes = bytesAfter.get(previous)! - bytesAfter.get(base)!;
+      const isApart =
+        base.stamp - previous.stamp >= windowMs || logBytes > logBytesPerBaseByte * base.byteLength;
+      if (base === newest || (isApart && base.index < newest.index)) kept.push(base);
+    }
+    return kept;
+  };
+  for (let oldest = first; ; oldest += 1) {
+    const kept = keptFrom(oldest);
+    const baseBytes = kept.reduce((sum, base) => sum + (base.isCurrent ? 0 : base.byteLength), 0);
+    const fits = baseBytes + bytesAfter.get(kept[0]!)! <= bytesMax;
+    if (fits || kept.length === 1) return { kept, isCutShort: oldest > first };
   }
-  return kept;
 }
 
-function bytesBetween(segments: readonly Segment[], from: LogIndex, to: LogIndex): number {
-  return segments
-    .slice(0, -1)
-    .filter(
-      ({ previousIndex }, at) => previousIndex >= from && segments[at + 1]!.previousIndex <= to,
-    )
-    .reduce((sum, { byteLength }) => sum + byteLength, 0);
+export function storedBytesOf(segments: readonly Segment[]): number {
+  return segments.reduce(
+    (sum, { packedBytes, byteLength }) => sum + (packedBytes ?? byteLength),
+    0,
+  );
 }

@@ -10,13 +10,21 @@ export {
   writeEntryRows,
 } from './frame.js';
 export { inspectLog, type LogContents } from './inspect.js';
+export type { LogDiskUse } from './journal.js';
 export { Journal } from './journal.js';
 export { LogView } from './log-view.js';
 export type { JournalOptions } from './opening.js';
+export { openSegmentFile, packedSuffix, packSegment } from './packed-segment.js';
 export { LogReader } from './reader.js';
 export { findSeal, isSameFile, Seal } from './seal.js';
 export { segmentPath } from './segment.js';
-export { readFirstStamp, readSegmentFile, type SegmentFile } from './segment-file.js';
+export {
+  packedNameOf,
+  plainNameOf,
+  readFirstStamp,
+  readSegmentFile,
+  type SegmentFile,
+} from './segment-file.js';
 export {
   breakSeal,
   inspectVoteFile,

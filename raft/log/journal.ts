@@ -66,6 +66,18 @@ interface SnapshotEnd {
   readonly term: Term;
 }
 
+/** The space that the files of a log take. */
+export interface LogDiskUse {
+  /** Full segments, which a snapshot can free. */
+  readonly closedBytes: number;
+  /** The segment that is written to, and the next one. The log always has these. */
+  readonly openBytes: number;
+  /** The part of `openBytes` that is not written yet. */
+  readonly unwrittenBytes: number;
+  /** Further segments that are kept for reuse. */
+  readonly spareBytes: number;
+}
+
 export class Journal {
   /**
    * Called for each dropped segment. Returns true if it has moved the file elsewhere. The next
@@ -79,6 +91,7 @@ export class Journal {
   /** Ascending. Writes go to the last segment. */
   #segments: Segment[];
   #nextOffset = segmentHeaderBytes;
+  #isCurrentSparse = false;
   #nextFrameNumber = 1;
   #previousCrc = 0;
   #index: SegmentIndex | undefined;
@@ -197,6 +210,23 @@ export class Journal {
   /** Total size of all segment files. */
   get byteLength(): number {
     return this.#segments.reduce((sum, segment) => sum + segment.byteLength, 0);
+  }
+
+  /** @internal */
+  get diskUse(): LogDiskUse {
+    const [nextBytes = 0, ...others] = this.#spares.allocatedBytes;
+    const currentBytes = this.#isCurrentSparse ? this.#nextOffset : this.#currentByteLength;
+    return {
+      closedBytes: this.byteLength - this.#currentByteLength,
+      openBytes: currentBytes + nextBytes,
+      unwrittenBytes: currentBytes + nextBytes - this.#nextOffset,
+      spareBytes: others.reduce((sum, bytes) => sum + bytes, 0),
+    };
+  }
+
+  /** @internal Entries up to here are in full segments. */
+  get closedIndex(): LogIndex {
+    return this.#segments.at(-1)!.previousIndex;
   }
 
   get segmentCount(): number {
@@ -584,6 +614,11 @@ export class Journal {
     return true;
   }
 
+  /** @internal Removes spare segments until `diskUse.spareBytes` is at most this. */
+  trimSpares(bytesMax: number): void {
+    this.#spares.trim(bytesMax);
+  }
+
   /** Removes recycled segments, because the disk is short of space. */
   removeSpares(): void {
     this.#spares.removeAll();
@@ -633,6 +668,7 @@ export class Journal {
       files.syncDirectory(directory, (syncError) => {
         if (syncError !== undefined) return fail(syncError);
         this.#segments.push({ ...header, path, file, indexMax: 0 });
+        this.#isCurrentSparse = spare.isSparse === true;
         this.#closeOlder();
         this.#nextOffset = segmentHeaderBytes;
         done(undefined);

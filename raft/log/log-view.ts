@@ -10,6 +10,7 @@ import { decodeMembership, type Membership } from '../membership.js';
 import { openForReading, openReadableSegments } from './inspect.js';
 import { LogIndexTable } from './log-index.js';
 import type { JournalOptions } from './opening.js';
+import { openSegmentFile } from './packed-segment.js';
 import { checkFollows, closeAll, locateEntries, scanSegments } from './recovery.js';
 import type { ScannedFrame, ScannedSegment } from './scanned.js';
 import type { SegmentFile } from './segment-file.js';
@@ -59,7 +60,7 @@ export class LogView {
   static ofSegments(files: Files, given: readonly SegmentFile[], lastIndex: LogIndex): LogView {
     const segments: ScannedSegment[] = [];
     return orClose({ closeSync: () => closeAll(segments) }, () => {
-      for (const each of given) segments.push({ ...each, file: files.open(each.path, 'read') });
+      for (const each of given) segments.push({ ...each, file: openSegmentFile(files, each.path) });
       const view = new LogView(segments);
       view.#scan();
       if (view.lastIndex < lastIndex) {

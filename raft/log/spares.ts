@@ -20,6 +20,8 @@ import { ZeroFilling } from './zero-filling.js';
 export interface Spare {
   readonly path: string;
   readonly byteLength: number;
+  /** It takes no space until it is written. */
+  readonly isSparse?: boolean;
 }
 
 type Taken = (error: Error | undefined, spare: Spare | undefined) => void;
@@ -82,6 +84,20 @@ export class Spares {
 
   get #byteLength(): number {
     return this.#spares.reduce((sum, spare) => sum + spare.byteLength, 0);
+  }
+
+  /** The space that each spare takes on the disk. The first one is used next. */
+  get allocatedBytes(): number[] {
+    return this.#spares.map(({ byteLength, isSparse }) => (isSparse ? 0 : byteLength));
+  }
+
+  /** Removes spares until those after the first take at most this much space. */
+  trim(bytesMax: number): void {
+    let bytes = this.allocatedBytes.slice(1).reduce((sum, each) => sum + each, 0);
+    while (bytes > Math.max(0, bytesMax)) {
+      bytes -= this.allocatedBytes.at(-1)!;
+      this.#options.files.removeLarge(this.#spares.pop()!.path, () => {});
+    }
   }
 
   onFrame(byteLength: number): void {
@@ -159,12 +175,16 @@ export class Spares {
     );
     const path = sparePath(directory, chance.bytes(8));
     this.#isMaking = true;
-    const isSparse = () => this.#filling.prefersSparse(currentByteLength >= maxSegmentFileSize);
+    let hasHole = false;
+    const isSparse = (): boolean => {
+      hasHole = this.#filling.prefersSparse(currentByteLength >= maxSegmentFileSize);
+      return hasHole;
+    };
     createSpare(files, { path, byteLength, isSparse }, (error) => {
       this.#isMaking = false;
       if (this.#isClosed) return;
       this.#hasFailed = error !== undefined;
-      if (error === undefined) return this.add({ path, byteLength });
+      if (error === undefined) return this.add({ path, byteLength, isSparse: hasHole });
       // On a full disk the unfinished file takes space. It may not even exist.
       attempt(() => files.remove(path));
       const waiter = this.#waiter;

@@ -6,7 +6,9 @@
 //    88  five fields u64, by kind                             128  entry count u32
 //   132  bytes of rows and payloads u32                       136  crc of the rows u32
 //   140  held index u64 (heartbeat replies)                  148  is behind u8 (the same)
-//   149  zero …
+//   149  state of the disk u8, 0 without a report (the same)  150  zero u16
+//   152  applied index u64, 0 if unknown (the same)
+//   160  log bytes per second u64 (the same)                 168  zero …
 //   188  crc u32 over bytes 0–187
 //
 // Everything is checked before it is used: the header before anything is allocated for its body,
@@ -14,7 +16,14 @@
 
 import assert from 'node:assert/strict';
 import type { Block, BufferPool } from '../buffer-pool.js';
-import type { Configuration, LogIndex, Message, MessageKind, ReplicaId } from '../core/index.js';
+import type {
+  BacklogReport,
+  Configuration,
+  LogIndex,
+  Message,
+  MessageKind,
+  ReplicaId,
+} from '../core/index.js';
 import { crc32 } from '../crc32.js';
 import {
   type Entry,
@@ -52,6 +61,12 @@ const numbersEnd = 128;
 /** Earlier releases write zeros here, and read nothing. */
 const heldIndexOffset = 140;
 const isBehindOffset = 148;
+const diskStateOffset = 149;
+const appliedIndexOffset = 152;
+const logRateOffset = 160;
+const diskStates = [undefined, 'ok', 'low', 'full'] as const;
+/** Stands for an unlimited rate. */
+const logRateMax = Number.MAX_SAFE_INTEGER;
 const bodyBytesMax = entryPayloadBytesMax + entryCountMax * entryRowBytes;
 
 /** `appendReply` has a code for each outcome: its other fields fill the header. */
@@ -118,8 +133,27 @@ function writeHeader(target: Buffer, message: Message, head: PacketHead, body: B
   if (message.kind === 'heartbeatReply') {
     writeUint64(target, heldIndexOffset, message.heldIndex ?? 0);
     target.writeUInt8(Number(message.isBehind ?? 0), isBehindOffset);
+    if (message.backlog !== undefined) writeBacklog(target, message.backlog);
   }
   target.writeUInt32LE(crc32(target.subarray(0, crcOffset)), crcOffset);
+}
+
+function writeBacklog(target: Buffer, backlog: BacklogReport): void {
+  target.writeUInt8(diskStates.indexOf(backlog.disk), diskStateOffset);
+  writeUint64(target, appliedIndexOffset, backlog.appliedIndex ?? 0);
+  writeUint64(target, logRateOffset, Math.min(Math.floor(backlog.logBytesPerSecond), logRateMax));
+}
+
+function readBacklog(header: Buffer): BacklogReport | undefined {
+  const disk = diskStates[header.readUInt8(diskStateOffset)];
+  const appliedIndex = readUint64(header, appliedIndexOffset);
+  const rate = readUint64(header, logRateOffset);
+  if (disk === undefined || !Number.isSafeInteger(appliedIndex)) return undefined;
+  return {
+    appliedIndex: appliedIndex > 0 ? appliedIndex : undefined,
+    logBytesPerSecond: rate < logRateMax ? rate : Number.POSITIVE_INFINITY,
+    disk,
+  };
 }
 
 /** By sender and receiver. Converting ids from hexadecimal text costs more than a whole header. */
@@ -257,6 +291,7 @@ function decodeMessage(
         ...(groupLimit > 0 && { groupLimit }),
       };
       const heldIndex = readUint64(header, heldIndexOffset);
+      const backlog = readBacklog(header);
       return {
         from,
         to,
@@ -265,6 +300,7 @@ function decodeMessage(
         round: field(0),
         ...(memory.limitBytes > 0 && { memory }),
         ...(heldIndex > 0 && { heldIndex }),
+        ...(backlog !== undefined && { backlog }),
         ...(header.readUInt8(isBehindOffset) > 0 && { isBehind: true }),
       };
     }

@@ -4,12 +4,14 @@
 export { BatchPace } from './batch-pace.js';
 export type { Fate, RaftNodeEvents } from './events.js';
 export { uncheckedSlice } from './log-check.js';
+export type { LogSpace } from './log-space.js';
 export type {
   MembershipChange,
   MembershipChangeResult,
   MembershipRefusal,
   MembershipRefusalCode,
 } from './membership-changes.js';
+export { membershipsAtStart } from './membership-changes.js';
 export { RaftNode, type RaftNodeConfig } from './node.js';
 export { PacedSender, SharedPace } from './shared-pace.js';
-export type { PeerStatus, RaftStatus } from './status.js';
+export type { FollowerProgress, PeerStatus, RaftStatus } from './status.js';

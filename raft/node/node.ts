@@ -36,7 +36,7 @@
 
 import assert from 'node:assert/strict';
 import type { BufferPool } from '../buffer-pool.js';
-import type { LogIndex, MemoryUse, Ready, Term, TermReport } from '../core/index.js';
+import type { BacklogReport, LogIndex, MemoryUse, Ready, Term, TermReport } from '../core/index.js';
 import { RaftCore, type ReplicaId } from '../core/index.js';
 import type { Chance, Clock, Files, Timers } from '../effects/effects.js';
 import type { Entry } from '../entry.js';
@@ -70,20 +70,21 @@ import { LeaderClock } from './leader-clock.js';
 import { LeadershipChanges } from './leadership-changes.js';
 import { Lease, leaseMilliseconds } from './lease.js';
 import { LogCheck } from './log-check.js';
+import type { LogSpace } from './log-space.js';
 import {
   type MembershipChange,
   type MembershipChangeResult,
   MembershipChanges,
   membershipsAtStart,
 } from './membership-changes.js';
-import { PeerMemory, whyTooSmall } from './peer-memory.js';
+import { PeerReports, whyTooSmall } from './peer-reports.js';
 import { PendingCommands } from './pending-commands.js';
 import { Proposals } from './proposals.js';
 import { Reads } from './reads.js';
 import { Sender } from './sender.js';
 import type { SharedPace } from './shared-pace.js';
 import { SnapshotExchange } from './snapshot-exchange.js';
-import { type RaftStatus, statusOf } from './status.js';
+import { type FollowerProgress, followersOf, type RaftStatus, statusOf } from './status.js';
 import { TickTimer } from './tick-timer.js';
 import { Ticks } from './ticks.js';
 import { VoteWriter } from './vote-writer.js';
@@ -126,6 +127,8 @@ export interface RaftNodeConfig {
    * @internal
    */
   readonly compactable?: (index: LogIndex) => LogIndex;
+  /** @internal Without it, the log takes whatever space it needs. */
+  readonly space?: LogSpace;
   /** A new group elects its first leader at once. Without it, that takes an election timeout. */
   readonly electsAtOnce?: boolean;
   /** @internal The same for all replicas of a thread. */
@@ -137,6 +140,8 @@ const ticksPerHeartbeat = 4;
 /** After so long without an answer the memory of a member is not considered any more. */
 const electionTimeoutsWithoutNews = 3;
 const appendEntriesMax = 1024;
+/** More than a leader defers for a follower that keeps up. */
+const behindEntriesMin = 64;
 
 export class RaftNode {
   readonly #config: RaftNodeConfig;
@@ -154,7 +159,7 @@ export class RaftNode {
   readonly #toRestore: Snapshot | undefined;
   readonly #clock: LeaderClock;
   readonly #memberships: MembershipChanges;
-  readonly #peerMemory: PeerMemory;
+  readonly #peerReports: PeerReports;
   readonly #compaction: Compaction;
   readonly #exchange: SnapshotExchange;
   readonly #leadership: LeadershipChanges;
@@ -198,7 +203,7 @@ export class RaftNode {
     this.#sender = this.#createSender(config);
     this.#applier = this.#createApplier(config);
     this.#tickTimer = this.#createTickTimer(config);
-    this.#peerMemory = new PeerMemory(
+    this.#peerReports = new PeerReports(
       config.clock,
       electionTimeoutsWithoutNews * options.electionTimeoutMilliseconds,
     );
@@ -446,6 +451,28 @@ export class RaftNode {
     return this.#commands.byteLength + this.#proposals.openBytes;
   }
 
+  /** @internal The leader has committed many entries that are not on this replica's disk yet. */
+  get isLogBehind(): boolean {
+    return this.#core.heardCommitIndex - this.#core.durableIndex > behindEntriesMin;
+  }
+
+  /** @internal It follows a leader, and has not yet stored any entry of that leader's term. */
+  get lacksLeadersEntries(): boolean {
+    const { role, leaderId, term, durableIndex } = this.#core;
+    if (role !== 'follower' || leaderId === undefined) return false;
+    return (this.#config.journal.termAt(durableIndex) ?? term) < term;
+  }
+
+  /** @internal A running total of the log that this replica's proposals take, with padding. */
+  get proposedBytes(): number {
+    return this.#proposals.totalBytes;
+  }
+
+  /** @internal */
+  get followers(): FollowerProgress[] {
+    return followersOf(this.#core, this.#peerReports, this.#exchange.transfers);
+  }
+
   /** The membership in effect: the newest one in the log, committed or not. */
   get membership(): Membership {
     return this.#memberships.latest;
@@ -479,7 +506,7 @@ export class RaftNode {
       transport,
       machine,
       journal,
-      peerMemory: this.#peerMemory,
+      peerReports: this.#peerReports,
       exchange: this.#exchange,
     });
   }
@@ -504,11 +531,26 @@ export class RaftNode {
   }
 
   /**
-   * Compacts what `compactable` has held back, if it allows that now.
+   * Compacts the log that was held back for a follower, for an older snapshot or by `compactable`,
+   * as far as that is allowed now.
    * @internal
    */
   compactLog(): void {
     if (this.#whyNoSnapshot() === undefined) this.#compaction.retry();
+  }
+
+  /** @internal Begins a snapshot that is not due yet, unless one is under way or impossible. */
+  takeSnapshotEarly(reason: string): void {
+    this.#compaction.snapshotter.takeEarly(reason);
+  }
+
+  /**
+   * Gives up older snapshots that are kept for followers, except those that are being sent to a
+   * member for which `LogSpace` keeps the log.
+   * @internal
+   */
+  releaseOlderSnapshots(): void {
+    this.#exchange.releaseOlder((member) => this.#config.space?.keepsLogFor(member) === true);
   }
 
   /** Frees space on the disk that is only kept for reuse. */
@@ -628,7 +670,7 @@ export class RaftNode {
   /** Why a learner cannot become a voter for want of memory, as its leader knows it. */
   whyTooSmall(replicaId: ReplicaId): string | undefined {
     if (this.#core.role !== 'leader') return undefined;
-    return whyTooSmall(this.#peerMemory.of(replicaId), this.#config.memoryUse?.());
+    return whyTooSmall(this.#peerReports.of(replicaId)?.memory, this.#config.memoryUse?.());
   }
 
   // ---------------------------------------------------------------------------- the turn
@@ -685,13 +727,24 @@ export class RaftNode {
     // While the log is being replaced nothing may be appended or acknowledged. Heartbeats are
     // handled all the same.
     if (this.#exchange.isReplacingLog && message.kind !== 'heartbeat') return;
+    // Other entries are small, and a new leader can serve no read until its first one is stored.
+    const hasNoSpace = this.#config.space?.takesCommands === false;
+    if (hasNoSpace && incoming.entries.some(({ kind }) => kind === 'command')) return;
     if (incoming.entries.length > 0) this.#config.sharedPace?.onFollowed();
     this.#clock.onPeerClock(message, wallMs);
-    if (message.kind === 'heartbeatReply') this.#peerMemory.onReply(message);
+    if (message.kind === 'heartbeatReply') this.#peerReports.onReply(message);
     this.#core.step(message);
     if (message.kind === 'heartbeatReply') this.#fitness.onReply(message);
     // Check after each message: a leadership may begin and end within the same turn.
     this.#leadership.notice();
+  }
+
+  #backlog(): BacklogReport | undefined {
+    const { space, machine } = this.#config;
+    if (space === undefined) return undefined;
+    const { logBytesPerSecond, disk } = space.report;
+    const isApplying = !this.#exchange.isInstalling && machine.heldIndex === undefined;
+    return { appliedIndex: isApplying ? machine.appliedIndex : undefined, logBytesPerSecond, disk };
   }
 
   #onVoteWritten(version: number): void {
@@ -875,6 +928,7 @@ export class RaftNode {
       reader: this.#reader,
       leaderClock: this.#clock,
       memoryUse: config.memoryUse,
+      backlog: () => this.#backlog(),
       heldIndex: () => {
         const { heldIndex, appliedIndex } = config.machine;
         // A snapshot that is being installed is beyond it.
@@ -922,6 +976,7 @@ export class RaftNode {
       core: this.#core,
       store: config.snapshots,
       membershipAt: (index) => this.#memberships.asOf(index),
+      sentIndexOf: (member) => this.#exchange.sentIndexOf(member),
       whyNot: () => this.#whyNoSnapshot(),
       whyNoSpace: () => config.whyNoRoom?.(),
       onEvent: (event) => {

@@ -11,7 +11,7 @@ import type { BufferPool } from '../buffer-pool.js';
 import type { LogIndex, RaftCore } from '../core/index.js';
 import type { Clock } from '../effects/effects.js';
 import { type Entry, emptyEntry, entryPayloadBytesMax } from '../entry.js';
-import type { EntryCache } from '../log/index.js';
+import { type EntryCache, frameBytes } from '../log/index.js';
 import type { RaftOptions } from '../options.js';
 import { Batch, payloadOffset } from './batch.js';
 import type { BatchPace } from './batch-pace.js';
@@ -40,6 +40,8 @@ export interface ProposalsOptions {
 }
 
 export class Proposals {
+  /** Of all commands so far, and of the headers and the padding of their entries. */
+  totalBytes = 0;
   readonly #options: ProposalsOptions;
   readonly #sender: PacedSender;
   #batch: Batch | undefined;
@@ -93,6 +95,7 @@ export class Proposals {
     this.#discarded = undefined;
     const { options, pool } = this.#options;
     if (this.#batch !== undefined && this.offsetOfNext(byteLength) === undefined) this.seal();
+    this.totalBytes += byteLength;
     this.#batch ??= new Batch(pool, Math.max(byteLength, options.entryBytesMax));
     return this.#batch.reserve(byteLength, context);
   }
@@ -150,6 +153,7 @@ export class Proposals {
       return;
     }
     const { entry, block } = batch.seal(head);
+    this.totalBytes += frameBytes([entry]) - payloadBytes;
     cache.push(entry, block);
     block.release();
     this.#proposed.push(entry);

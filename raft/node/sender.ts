@@ -1,8 +1,9 @@
 // Sends the messages of the core, with what the core never sees: the bytes of entries, the leader's
-// clock, and the memory of this replica.
+// clock, and the memory and the backlog of this replica.
 
 import type {
   Append,
+  BacklogReport,
   HeartbeatReply,
   LogIndex,
   MemoryUse,
@@ -20,6 +21,7 @@ export interface SenderOptions {
   readonly reader: LogReader;
   readonly leaderClock: LeaderClock;
   readonly memoryUse: (() => MemoryUse) | undefined;
+  readonly backlog: () => BacklogReport | undefined;
   readonly heldIndex: () => LogIndex | undefined;
   /** From then on nothing is sent. */
   readonly isStopped: () => boolean;
@@ -45,10 +47,12 @@ export class Sender {
     const { memoryUse, heldIndex } = this.#options;
     const memory = memoryUse?.();
     const held = heldIndex();
+    const backlog = this.#options.backlog();
     const message = {
       ...reply,
       ...(memory !== undefined && { memory }),
       ...(held !== undefined && { heldIndex: held }),
+      ...(backlog !== undefined && { backlog }),
     };
     this.#options.transport.send({ message, entries: [], blocks: [] });
   }

@@ -21,7 +21,9 @@ import {
   SnapshotTransfers,
   type SnapshotTransfersOptions,
   type Snapshotter,
+  snapshotBytes,
 } from '../snapshot/index.js';
+import type { LogSpace } from './log-space.js';
 import type { MembershipChanges } from './membership-changes.js';
 import type { PendingCommands } from './pending-commands.js';
 import type { Reads } from './reads.js';
@@ -34,6 +36,7 @@ export interface SnapshotExchangeOptions
     > {
   readonly options: Pick<RaftOptions, 'snapshotsKept'>;
   readonly store: SnapshotStore;
+  readonly space?: Pick<LogSpace, 'whyNoRoomToReceive'> | undefined;
   readonly snapshotter: Pick<Snapshotter, 'status' | 'take'>;
   readonly memberships: Pick<MembershipChanges, 'onInstalled'>;
   readonly commands: Pick<PendingCommands, 'dropAll'>;
@@ -136,6 +139,14 @@ export class SnapshotExchange {
     snapshotter.take(() => {});
   }
 
+  sentIndexOf(member: ReplicaId): LogIndex | undefined {
+    return this.#transfers.sentIndexOf(member);
+  }
+
+  releaseOlder(isAwaited: (member: ReplicaId) => boolean): void {
+    this.#transfers.releaseOlder(isAwaited);
+  }
+
   stopSending(): void {
     this.#transfers.stopSending();
   }
@@ -174,7 +185,7 @@ export class SnapshotExchange {
     if (manifest.index <= core.commitIndex && !isBeyondHeld(machine, manifest.index)) {
       return `everything up to ${core.commitIndex} is committed here`;
     }
-    return undefined;
+    return this.#options.space?.whyNoRoomToReceive(snapshotBytes(manifest));
   }
 
   #onLogReplaced({ index, membership }: SnapshotManifest, isLogKept: boolean): void {

@@ -1,12 +1,20 @@
 // How a replica and its peers are, for people and for tools that watch.
 
-import type { LogIndex, MemoryUse, RaftCore, ReplicaId, RoleKind, Term } from '../core/index.js';
+import type {
+  BacklogReport,
+  LogIndex,
+  MemoryUse,
+  RaftCore,
+  ReplicaId,
+  RoleKind,
+  Term,
+} from '../core/index.js';
 import { membersOf } from '../core/index.js';
 import type { Journal } from '../log/index.js';
 import type { SnapshotTransfer } from '../snapshot/index.js';
 import type { StateMachine } from '../state-machine.js';
 import type { Transport } from '../transport.js';
-import type { PeerMemory } from './peer-memory.js';
+import type { PeerReports } from './peer-reports.js';
 import type { SnapshotExchange } from './snapshot-exchange.js';
 
 export interface PeerStatus {
@@ -48,10 +56,10 @@ export function statusOf(parts: {
   readonly transport: Pick<Transport, 'isLinked'>;
   readonly machine: Pick<StateMachine, 'appliedIndex' | 'heldIndex'>;
   readonly journal: Pick<Journal, 'baseIndex' | 'byteLength'>;
-  readonly peerMemory: PeerMemory;
+  readonly peerReports: PeerReports;
   readonly exchange: Pick<SnapshotExchange, 'isInstalling' | 'transfers'>;
 }): RaftStatus {
-  const { self, core, transport, machine, journal, peerMemory, exchange } = parts;
+  const { self, core, transport, machine, journal, peerReports, exchange } = parts;
   const peers = membersOf(core.configuration)
     .filter((replicaId) => replicaId !== self)
     .map((replicaId) => {
@@ -62,7 +70,7 @@ export function statusOf(parts: {
         matchIndex: progress?.match,
         state: progress?.state.kind,
         isBehind: progress?.isBehind === true,
-        memory: peerMemory.of(replicaId),
+        memory: peerReports.of(replicaId)?.memory,
       };
     });
   return {
@@ -80,4 +88,37 @@ export function statusOf(parts: {
     isInstalling: exchange.isInstalling,
     heldIndex: machine.heldIndex,
   };
+}
+
+/** Another member, as its leader sees it when it decides how fast to take writes. */
+export interface FollowerProgress {
+  readonly replicaId: ReplicaId;
+  readonly isVoter: boolean;
+  /** It has answered a heartbeat lately. */
+  readonly isHeard: boolean;
+  readonly matchIndex: LogIndex;
+  /** The snapshot that it is being sent. */
+  readonly transfer: Pick<SnapshotTransfer, 'doneBytes' | 'totalBytes'> | undefined;
+  readonly backlog: BacklogReport | undefined;
+}
+
+/** Empty unless this replica leads. */
+export function followersOf(
+  core: Pick<RaftCore, 'configuration' | 'progressOf'>,
+  peerReports: PeerReports,
+  transfers: readonly SnapshotTransfer[],
+): FollowerProgress[] {
+  return membersOf(core.configuration).flatMap((replicaId) => {
+    const progress = core.progressOf(replicaId);
+    if (progress === undefined) return [];
+    const report = peerReports.of(replicaId);
+    return {
+      replicaId,
+      isVoter: core.configuration.voters.includes(replicaId),
+      isHeard: report !== undefined,
+      matchIndex: progress.match,
+      transfer: transfers.find(({ peer }) => peer === replicaId),
+      backlog: report?.backlog,
+    };
+  });
 }

@@ -117,6 +117,13 @@ export class Snapshotter {
     if (reason !== undefined && this.#whyNot() === undefined) this.#begin(reason, []);
   }
 
+  /** As if one were due, without the pause after a failure. */
+  takeEarly(reason: string): void {
+    if (this.#isStopped || this.#waiting !== undefined) return;
+    if (this.#config.machine.appliedIndex === 0 || this.#whyNot() !== undefined) return;
+    this.#begin(reason, []);
+  }
+
   /**
    * Takes a snapshot now. A second call joins the first: its snapshot may be of an earlier moment.
    */
@@ -174,7 +181,7 @@ export class Snapshotter {
     this.#waiting = waiting;
     this.#begunAtMs = clock.monotonicMs();
     // Treated as a failure: it is logged, and the next attempt waits. Going on could fill the disk,
-    // and a failed write to the log ends the process.
+    // and a failed write to the log stops the replica.
     const why = whyNoSpace();
     if (why !== undefined) return this.#fail(new Error(`There is no room for a snapshot: ${why}`));
     this.#writeWhenApplied = () => {
@@ -183,12 +190,12 @@ export class Snapshotter {
         return this.#fail(new Error(`Cannot take a snapshot: ${whyNever}`));
       if (machine.appliedIndex < index) return;
       this.#writeWhenApplied = undefined;
-      this.#write(reason);
+      this.#write(reason, waiting.length === 0);
     };
     this.#writeWhenApplied();
   }
 
-  #write(reason: string): void {
+  #write(reason: string, mayLag: boolean): void {
     const { machine, store, onEvent } = this.#config;
     onEvent({ kind: 'begun', reason, appliedIndex: machine.appliedIndex });
     const logBytes = this.#logBytes();
@@ -199,7 +206,7 @@ export class Snapshotter {
     } catch (error) {
       return this.#fail(error as Error);
     }
-    machine.writeSnapshot(directory, (error, written) => {
+    const onWritten: Parameters<StateMachine['writeSnapshot']>[1] = (error, written) => {
       if (this.#isStopped) return;
       if (error !== undefined) {
         store.abandon(directory);
@@ -212,7 +219,12 @@ export class Snapshotter {
         if (publishError !== undefined) return this.#fail(publishError);
         this.#succeed(snapshot!, logBytes, olderBytes);
       });
-    });
+    };
+    // A replica that has joined may have applied its first membership only a moment ago.
+    const hasMembers = this.#config.membershipAt(machine.savedIndex ?? 0).voters.length > 0;
+    if (mayLag && hasMembers && machine.writeRecentSnapshot)
+      machine.writeRecentSnapshot(directory, onWritten);
+    else machine.writeSnapshot(directory, onWritten);
   }
 
   #succeed(snapshot: Snapshot, logBytes: number, olderBytes: number): void {

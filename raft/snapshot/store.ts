@@ -106,6 +106,13 @@ export class SnapshotStore {
     return this.#all.at(-1);
   }
 
+  /** @internal Those that `prune` has only left because they are in use. */
+  get superseded(): Snapshot[] {
+    if (this.#kept === undefined) return [];
+    const older = this.#all.slice(0, -this.#kept);
+    return older.filter((one) => this.#uses.has(one.manifest.snapshotId) && !this.#isHeld(one));
+  }
+
   /** Checks whether every file is there as it was published. */
   verify(snapshot: Snapshot, done: Done): void {
     verifySnapshot(this.#options.files, snapshot, () => {}, done);

@@ -64,6 +64,9 @@ export interface StateEvents {
   onMiss(db: number, name: Buffer): void;
 }
 
+/** The pace of a copy follows the applied bytes. No disk copies this many within a second. */
+const hurriedBytes = 2 ** 33;
+
 export class LiveState {
   readonly #options: StateOptions;
   readonly #events: StateEvents;
@@ -333,12 +336,17 @@ export class LiveState {
     return true;
   }
 
-  /** As `SqliteStateMachine.writeSnapshot`. */
+  /**
+   * As `SqliteStateMachine.writeSnapshot`. With `mayLag`, a write-back under way is recent enough.
+   * Under heavy writing there always is one, and waiting for another would double the delay.
+   */
   writeSnapshot(
     directory: string,
     done: (error: Error | undefined, written: WrittenSnapshot | undefined) => void,
+    mayLag = false,
   ): void {
-    const index = this.#appliedIndex;
+    const usesRunning = mayLag && this.#writeBack.isUnderWay;
+    const index = Math.min(this.#appliedIndex, usesRunning ? this.#savedIndex + 1 : Infinity);
     const { counter } = this.#writeBack;
     const changes = counter.total;
     const onWritten: typeof done = (error, written) => {
@@ -368,6 +376,11 @@ export class LiveState {
     // The check of the snapshot needs the checksums of the cold ranges.
     if (this.#status === 'open' && this.#writeBack.elements.rangeCount > 0) this.save(write);
     else write();
+  }
+
+  /** As `SqliteStateMachine.hurrySnapshot`. */
+  hurrySnapshot(): void {
+    if (this.#status === 'open') this.#disk.noteApplied(hurriedBytes);
   }
 
   /** The state is saved, or the machine has failed, which its status says. */
@@ -519,6 +532,7 @@ export class LiveState {
       sliceBytes: this.#options.writeBackSliceBytes,
       partBytes: this.#options.writeBackPartBytes,
       dataBytes: () => this.valueMemory.dataBytes,
+      giveWay: (goOn) => this.#pace.giveWay(goOn),
       head: () => ({
         index: this.#appliedIndex,
         term: this.#appliedTerm,

@@ -39,10 +39,13 @@ export const longShareFree = 0.8;
 /**
  * But waiting saves work only where they change again before they are written, so no more is free
  * than this many times the size of such changes. In a large state there are few, and its start,
- * which is the longest, stays as it is.
+ * which is the longest, stays as it is unless the disk is busy.
  */
 const freePerRepeated = 2;
 export const waitMsMax = 60_000;
+/** A follower that is awaited is only seconds behind. One that needs longer must still save. */
+const pausedMsMax = 10_000;
+const pauseMs = 50;
 
 export interface WriteBackLimits {
   readonly unsavedBytesMax: number;
@@ -75,6 +78,15 @@ export interface WriteBackSchedule {
   position: () => number;
   /** Whether the replica is still applying the log that it started with. Clients wait for that. */
   isRecovering?: () => boolean;
+  /**
+   * @internal Whether the disk is needed for other work: the log is about to need a snapshot, which
+   * brings a write-back of its own, or this replica is behind its leader.
+   */
+  isDiskBusy?: () => boolean;
+  /**
+   * @internal Whether a new leader may be unable to commit until this replica's log has caught up.
+   */
+  isLogAwaited?: () => boolean;
   readonly isImminent: boolean;
   /** Size of the long strings that were written since the last snapshot began, or the start. */
   readonly longBytesSinceSnapshot: number;
@@ -83,6 +95,10 @@ export interface WriteBackSchedule {
 export class WriteBackPace implements WriteBackSchedule {
   position = (): number => 0;
   isRecovering = (): boolean => false;
+  /** @internal */
+  isDiskBusy = (): boolean => false;
+  /** @internal */
+  isLogAwaited = (): boolean => false;
   longBytesSinceSnapshot = 0;
   readonly #options: WriteBackPaceOptions;
   readonly #limits: WriteBackLimits;
@@ -100,6 +116,9 @@ export class WriteBackPace implements WriteBackSchedule {
   /** Set while a snapshot is copied: the counted bytes that were unsaved when that began. */
   #bytesBeforeCopy: number | undefined;
   #cancelLook: (() => void) | undefined;
+  /** For how long the write-back under way has given way. */
+  #pausedMs = 0;
+  #cancelPause: (() => void) | undefined;
 
   constructor(options: WriteBackPaceOptions, begin: () => void) {
     this.#options = options;
@@ -126,12 +145,23 @@ export class WriteBackPace implements WriteBackSchedule {
   /** A write-back has begun that includes everything applied so far. */
   onBegun(): void {
     this.stop();
+    this.#pausedMs = 0;
     this.#share = this.#chooseShare();
     this.#unsavedBytes = 0;
     this.#longBytes = 0;
     this.#repeatedBytes = 0;
     this.#seenBytes = 0;
     if (this.#bytesBeforeCopy !== undefined) this.#bytesBeforeCopy = 0;
+  }
+
+  /**
+   * Between the parts of a large write-back. A failover makes every replica idle, so write-backs
+   * begin just then, and on a slow disk they would delay the log for which all clients wait.
+   */
+  giveWay(goOn: () => void): void {
+    if (this.#pausedMs >= pausedMsMax || !this.isLogAwaited()) return goOn();
+    this.#pausedMs += pauseMs;
+    this.#cancelPause = this.#options.timers.after(pauseMs, () => this.giveWay(goOn));
   }
 
   /** A snapshot is about to be taken, or was installed. */
@@ -151,6 +181,8 @@ export class WriteBackPace implements WriteBackSchedule {
   stop(): void {
     this.#cancelLook?.();
     this.#cancelLook = undefined;
+    this.#cancelPause?.();
+    this.#cancelPause = undefined;
   }
 
   /** A write-back is due at 1. */
@@ -164,8 +196,8 @@ export class WriteBackPace implements WriteBackSchedule {
   }
 
   get #countedBytes(): number {
-    const free = Math.min(longShareFree * this.#longBytes, freePerRepeated * this.#repeatedBytes);
-    return this.#unsavedBytes - free;
+    const savedByWaiting = this.isDiskBusy() ? Infinity : freePerRepeated * this.#repeatedBytes;
+    return this.#unsavedBytes - Math.min(longShareFree * this.#longBytes, savedByWaiting);
   }
 
   #chooseShare(): number {

@@ -16,25 +16,30 @@ const partsMin = 4;
 const changedShareMin = 1 / 4;
 
 export interface WriteBackSize {
-  /** Of the values that it writes. */
+  /** Of the pages that it changes, as an estimate. */
   readonly changedBytes: number;
   /** Of all keys and values. */
   readonly dataBytes: number;
   readonly partBytes: number;
 }
 
+export type GiveWay = (goOn: () => void) => void;
+
 export class WriteBackParts {
   readonly #disk: Disk;
   readonly #partBytes: number;
+  readonly #giveWay: GiveWay;
   readonly #onSynced: () => void;
   #byteLength = 0;
   #isSyncing = false;
 
-  constructor(disk: Disk, size: WriteBackSize, onSynced: () => void) {
+  /** `giveWay` calls back when the next part may follow, which is usually at once. */
+  constructor(disk: Disk, size: WriteBackSize, giveWay: GiveWay, onSynced: () => void) {
     const { changedBytes, dataBytes, partBytes } = size;
     const isLarge = changedBytes >= Math.max(partsMin * partBytes, changedShareMin * dataBytes);
     this.#disk = disk;
     this.#partBytes = isLarge && disk.commitPart ? partBytes : Number.POSITIVE_INFINITY;
+    this.#giveWay = giveWay;
     this.#onSynced = onSynced;
   }
 
@@ -57,9 +62,11 @@ export class WriteBackParts {
     if (this.#byteLength < this.#partBytes) return;
     this.#byteLength = 0;
     this.#isSyncing = true;
-    this.#disk.commitPart!(() => {
-      this.#isSyncing = false;
-      this.#onSynced();
-    });
+    this.#disk.commitPart!(() =>
+      this.#giveWay(() => {
+        this.#isSyncing = false;
+        this.#onSynced();
+      }),
+    );
   }
 }

@@ -34,6 +34,7 @@ import type { EntrySet } from '../memory/entry-set.js';
 import { IdList } from '../memory/id-list.js';
 import type { ChangeLog, Keys } from '../memory/keys.js';
 import { ChangeCounter } from './change-counter.js';
+import { pageBytes } from './database.js';
 import type { Disk, LibraryRow, ScriptRow, SessionRow, StateHead } from './disk/disk.js';
 import {
   insertKind,
@@ -45,7 +46,7 @@ import {
 import { RowPacker } from './disk/row-packer.js';
 import { ElementLog } from './element-log.js';
 import type { LongChanges } from './write-back-pace.js';
-import { partBytesDefault, WriteBackParts } from './write-back-parts.js';
+import { type GiveWay, partBytesDefault, WriteBackParts } from './write-back-parts.js';
 
 /** Size of a slice: a fraction of a millisecond's work. */
 const sliceBytesDefault = 256 * 1024;
@@ -80,6 +81,7 @@ export interface WriteBackOptions {
   /** As in `WriteBackSize`. */
   readonly partBytes?: number | undefined;
   readonly dataBytes: () => number;
+  readonly giveWay: GiveWay;
 }
 
 /** Keys of one database whose rows are handed over, one after another. */
@@ -100,7 +102,7 @@ export class WriteBack implements ChangeLog {
   #pendingFlag = 0;
   #deleted = new IdList();
   #generation: number | undefined;
-  /** Of the values of the listed keys, as they were when they were listed. */
+  /** Of the listed keys as they were when they were listed: their values, or the pages of them. */
   #changedBytes = 0;
   #longBytes = 0;
   #repeatedBytes = 0;
@@ -156,7 +158,9 @@ export class WriteBack implements ChangeLog {
     if (info & this.#flag) return;
     keys.entries.setInfo(entry, info | this.#flag);
     keys.changed.add(entry);
-    this.#changedBytes += valueLength;
+    // Scattered changes of short values rewrite a page each. In one transaction they could make a
+    // WAL as large as the database.
+    this.#changedBytes += info & inFileFlag ? Math.max(valueLength, pageBytes) : valueLength;
   }
 
   onRemoved(id: number): void {
@@ -191,6 +195,7 @@ export class WriteBack implements ChangeLog {
     const { disk, head, databases } = this.#options;
     this.#onCommitted = onCommitted;
     this.#parts = this.#makeParts();
+    const changedBytes = this.#changedBytes;
     this.#changedBytes = 0;
     this.#ranges = rangesOf(
       [...databases()].map((keys) => ({ keys, changed: keys.takeChanged() })),
@@ -204,14 +209,14 @@ export class WriteBack implements ChangeLog {
     this.#isHandingOver = true;
     this.#pendingFlag = this.#flag;
     this.#flag = this.#flag === listedFlags[0] ? listedFlags[1] : listedFlags[0];
-    disk.begin({ ...head(), generation, deleted });
+    disk.begin({ ...head(), generation, deleted, changedBytes });
     this.#goOn();
   }
 
   #makeParts(): WriteBackParts {
-    const { disk, dataBytes, partBytes = partBytesDefault } = this.#options;
+    const { disk, dataBytes, giveWay, partBytes = partBytesDefault } = this.#options;
     const size = { changedBytes: this.#changedBytes, dataBytes: dataBytes(), partBytes };
-    const parts = new WriteBackParts(disk, size, () => {
+    const parts = new WriteBackParts(disk, size, giveWay, () => {
       if (this.#parts !== parts) return;
       if (this.#isHandingOver) this.#goOn();
       else this.#commit();

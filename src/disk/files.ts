@@ -9,7 +9,6 @@ import { nodeFiles } from '../../raft/effects/index.js';
 import type { CopyProgress, MachineFiles } from '../../sqlite-sm/storage/disk/index.js';
 import { DirectoryError } from './directory-error.js';
 import { diskSpace } from './disk-space.js';
-import type { FreeBytes } from './disk-watch.js';
 import { mountId } from './mount-id.js';
 
 /** The order: bytes durable under another name, rename, directory durable. */
@@ -55,6 +54,12 @@ export function linesOf(bytes: Buffer): readonly string[] {
   const lineEnd = text.includes('\uFFFD') ? '\n' : /\r\n?|\n/;
   return text.split(lineEnd).map((line) => line.trim());
 }
+
+/** Free bytes of the file system that holds `path`, as available to users other than root. */
+type FreeBytes = (
+  path: string,
+  done: (error: Error | undefined, bytes: number | undefined, totalBytes?: number) => void,
+) => void;
 
 type FreeBytesDone = Parameters<FreeBytes>[1];
 

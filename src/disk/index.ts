@@ -6,7 +6,6 @@ export { DirectoryError } from './directory-error.js';
 export { lockDirectory, lockForReading } from './directory-lock.js';
 export { diskSpace } from './disk-space.js';
 export { connectToDiskThread, startDiskThread } from './disk-thread.js';
-export { DiskWatch, type FreeBytes } from './disk-watch.js';
 export { FetchThreads } from './fetch-threads.js';
 export {
   copyFile,

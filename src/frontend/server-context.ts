@@ -26,9 +26,8 @@ import type {
   Standing,
   Topology,
 } from '../cluster/index.js';
-import type { DiskWatch } from '../disk/index.js';
 import type { Exports, RedisReplicas } from '../export/index.js';
-import type { KeyCounts, PendingCommand } from '../link/index.js';
+import type { KeyCounts, PendingCommand, WriteFlowReport } from '../link/index.js';
 import type {
   Answer,
   ClusterRequest,
@@ -106,6 +105,8 @@ export interface ServerContext {
     /** Groups that did not answer the last time. */
     readonly silentCount: number;
   };
+  /** At a proxy: of all groups, as they have reported last. */
+  readonly writeFlow?: () => WriteFlowReport;
   /** At a proxy: those of the leaders of all groups. See `GroupSnapshots`. */
   readonly groupSnapshots?: {
     readonly savedMs: number | undefined;
@@ -160,7 +161,7 @@ export interface ReplicaContext {
   readonly namesInSlot: (slot: number, limit: number) => readonly Buffer[];
   /** The last entry that live.db includes. */
   readonly savedIndex: () => number;
-  readonly disk: Pick<DiskWatch, 'isLow' | 'freeBytes'> & Partial<Pick<DiskWatch, 'totalBytes'>>;
+  readonly disk: DiskFacts;
   readonly snapshots: {
     readonly status: () => SnapshotStatus;
     /** Keys that were written or deleted since the newest one. */
@@ -190,10 +191,26 @@ export interface ReplicaContext {
   readonly twoPhase: TwoPhaseCommitFacts;
 }
 
+/** See `DiskAccount`. The numbers are unknown until the disk was measured. */
+export interface DiskFacts {
+  readonly isLow: boolean;
+  readonly freeBytes: number | undefined;
+  readonly totalBytes?: number | undefined;
+  readonly neededBytes?: number;
+  readonly balance?:
+    | {
+        readonly capacityBytes: number;
+        readonly allowanceBytes: number;
+        readonly roomBytes: number;
+      }
+    | undefined;
+}
+
 /** See `ReplicaHistory`. */
 export interface HistoryAccess {
   readonly earliest: { readonly stamp: number } | undefined;
   readonly byteLength: number;
+  readonly isCutShort: boolean;
   offer(isCurrent: boolean): object;
   renew(leaseId: string): boolean;
   read(leaseId: string, name: string, offset: number): Promise<Buffer>;

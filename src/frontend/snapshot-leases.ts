@@ -51,6 +51,13 @@ export class SnapshotLeases {
     return true;
   }
 
+  /** The disk needs the space of these snapshots. Their readers get an error at their next read. */
+  endFor(snapshots: readonly Snapshot[]): void {
+    for (const lease of this.#leases.values()) {
+      if (snapshots.includes(lease.snapshot)) this.#drop(lease);
+    }
+  }
+
   stop(): void {
     for (const lease of this.#leases.values()) this.#drop(lease);
   }

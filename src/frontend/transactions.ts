@@ -269,7 +269,7 @@ export class Transactions {
     if (refusalOfUser !== undefined) return this.abort(connection, refusalOfUser);
     const shortage = transaction.isGrowing ? replica?.refusalOfGrowth : undefined;
     if (shortage !== undefined) return this.abort(connection, shortage);
-    const delay = replica?.delayOf(transaction.isGrowing, transaction.isAboutAllKeys);
+    const delay = replica?.delayOf(transaction.hasWrites, transaction.isAboutAllKeys);
     if (delay !== undefined) return this.#outcomes.hold(connection, delay);
     // Many small ones may follow each other. One with more reads than that goes alone.
     const reads = connection.loggedReadCount + transaction.readCount;

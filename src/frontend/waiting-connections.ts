@@ -132,14 +132,18 @@ export class WaitingConnections implements Holds {
     resumeAll(this.#awaitingApply);
   }
 
-  /** There is space again. */
-  onSpace(): void {
+  /** There is space again. Once `isClosed`, the remaining writes keep their places in the queue. */
+  onSpace(isClosed?: () => boolean): void {
     const waiting = this.#awaitingSpace;
     if (waiting.size === 0) return;
-    const [first] = waiting;
-    resumeAll(waiting);
+    let first: Connection | undefined;
+    for (const connection of [...waiting]) {
+      if (connection.holdReason === 'backpressure' && isClosed?.() === true) continue;
+      first ??= connection;
+      if (waiting.delete(connection)) connection.resume();
+    }
     // The first one may have taken all the space, and goes to the end of the queue.
-    if (waiting.delete(first!)) waiting.add(first!);
+    if (first !== undefined && waiting.delete(first)) waiting.add(first);
   }
 
   #checkHolds(): void {

@@ -1,6 +1,6 @@
 // The one way by which clients' commands enter the log, from the replica's own port and from links.
 //
-//   slot owned and unlocked ─▶ apply version ─▶ no refusal, no delay ─▶ append
+//   slot owned and unlocked ─▶ apply version ─▶ no refusal ─▶ write gate ─▶ append
 //
 // The caller checks the slot, because the outcome depends on who asks: MOVED for a client, and
 // notOwner for a link. All checks have to be made in the turn of the append. A committed record is
@@ -101,8 +101,16 @@ export class Admission implements LocalReplica {
 
   delayOf(isWrite: boolean, changesAllKeys: boolean): Delay | undefined {
     if (changesAllKeys && this.#capacity.isHandingOver) return 'election';
+    // The gate closes earlier for writes, but logged reads do not pass through it.
     if (this.#log.pendingBytes > limits.pendingBytesMax) return 'overload';
     return isWrite && this.#capacity.holdsWrites() ? 'backpressure' : undefined;
+  }
+
+  /**
+   * Writes wait for longer than it takes to apply an entry, so reads should not wait behind them.
+   */
+  get isThrottling(): boolean {
+    return this.#capacity.isThrottling;
   }
 
   refusalOf(command: Command, db: number, args: readonly Buffer[]): ErrorReply | undefined {
@@ -126,6 +134,8 @@ export class Admission implements LocalReplica {
   }): ErrorReply | undefined {
     const { importRefusal } = this.#capacity;
     if (importRefusal && transaction.dataCommands.some(isDataChange)) return importRefusal;
+    const ofAny = this.#capacity.refusalOfAnyWrite();
+    if (ofAny && transaction.dataCommands.some((call) => commandOf(call).isWrite)) return ofAny;
     for (const call of this.#feeds?.mayRefuse ? transaction.dataCommands : []) {
       const refusal = this.#feeds!.refusalOf(commandOf(call), call.db, plainArguments(call.args));
       if (refusal !== undefined) return refusal;

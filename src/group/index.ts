@@ -15,15 +15,16 @@ export { SharedBudget } from './capacity/shared-budget.js';
 export { SnapshotPostponement } from './capacity/snapshot-postponement.js';
 export { bufferPool, memoryBudget } from './capacity/thread-memory.js';
 export { confirmState, settleConfirmations } from './confirmation.js';
+export type { DiskAccount } from './disk/account.js';
+export { claimTable } from './disk/claim-table.js';
+export { borrowedBytesIn } from './disk/measure.js';
+export { isOutOfSpace, noRoomForSnapshot } from './disk/no-space.js';
+export { leastDiskBytes } from './disk/plan.js';
 export { Housekeeping } from './expiry/housekeeping.js';
 export { FeedDelivery } from './feeds/feed-delivery.js';
 export { GroupVersion } from './group-version.js';
 export { guardedTimers } from './guarded-timers.js';
-export {
-  dropHistoryIfDiskIsLow,
-  freeBytesForHistory,
-  historyDirectory,
-} from './history/disk-space.js';
+export { historyDirectory } from './history/directory.js';
 export { type HistoryEvent, readEvents } from './history/event-log.js';
 export { type HistoryOffer, ReplicaHistory } from './history/replica-history.js';
 export { KeyChanges } from './key-changes.js';

@@ -12,7 +12,7 @@ export interface PortEvents {
     flush(): void;
     onLeader(): void;
     onApplied(): void;
-    onSpace(): void;
+    onSpace(isClosed?: () => boolean): void;
   };
   /** Clients in a blocking command, such as WAIT or BLPOP. */
   readonly blocked: {

@@ -51,6 +51,7 @@ export interface ReplicaGateOptions
   readonly isTracking?: () => boolean;
   readonly historyStart?: () => HistoryStart | undefined;
   readonly search: SearchSurroundings;
+  readonly onIndexingLimit: (limit: WriteLimit | undefined) => void;
 }
 
 export class ReplicaGate {
@@ -69,8 +70,8 @@ export class ReplicaGate {
   twoPhase: Pick<CrossGroupHandler, 'onRequest' | 'onMessage'> | undefined;
   readonly #options: ReplicaGateOptions;
   readonly #reads: ConfirmedReads;
-  readonly #writeLimits = new Map<'indexes' | 'feeds', WriteLimit | undefined>();
   readonly #heldReads: LockedReads;
+  #isLinksTurn = false;
   /** As of the last applied entry. */
   #ownedSlots: readonly SlotRange[] = [];
 
@@ -91,6 +92,7 @@ export class ReplicaGate {
     });
     this.replies = new Replies({
       ...options,
+      isThrottling: () => options.capacity.isThrottling,
       beforeReply: (pending) => this.scripts.tell(pending),
       statistics,
       settings,
@@ -112,7 +114,7 @@ export class ReplicaGate {
       machine,
       timers,
       monotonicMs,
-      onWriteLimit: (limit) => this.limitWrites('indexes', limit),
+      onWriteLimit: options.onIndexingLimit,
       answer: (pending, reply) => {
         this.replies.settle(pending, reply);
         this.waiting.flush();
@@ -173,6 +175,7 @@ export class ReplicaGate {
       sessionOf: (session) => machine.proxySession(session),
       keyspace: (database) => this.keyspace(database),
       searchStatistics: () => this.search.statistics,
+      writeFlow: () => options.capacity.writeFlow,
       feedReports: () => machine.feeds.statisticsAt(clock.wallMs()),
       snapshots: {
         status: () => node.snapshotStatus,
@@ -194,13 +197,10 @@ export class ReplicaGate {
     });
   }
 
-  /** A port has one rate for a group, so the lower one holds for the keys of both causes. */
-  limitWrites(cause: 'indexes' | 'feeds', limit: WriteLimit | undefined): void {
-    const all = [...this.#writeLimits.set(cause, limit).values()].flatMap((each) => each ?? []);
-    const keysPerSecond = Math.min(...all.map((each) => each.keysPerSecond));
-    const both = all[0] && { keysPerSecond, prefixes: all.flatMap(({ prefixes }) => prefixes) };
-    this.admission.limitWrites(both);
-    this.links.limitWrites(both);
+  /** Tells all ports how fast they may write the keys of indexes and feeds that are behind. */
+  limitWrites(limit: WriteLimit | undefined): void {
+    this.admission.limitWrites(limit);
+    this.links.limitWrites(limit);
   }
 
   /** Raft has confirmed these reads. */
@@ -244,10 +244,12 @@ export class ReplicaGate {
     this.search.onProgress();
   }
 
-  /** Writes that have waited for backpressure continue. */
+  /** The write gate has opened. It may close again soon, so the port and the links take turns. */
   onSpace(): void {
-    this.waiting.onSpace();
-    this.links.onSpace();
+    this.#isLinksTurn = !this.#isLinksTurn;
+    if (this.#isLinksTurn) this.links.onTheirTurn();
+    this.waiting.onSpace(() => this.admission.isThrottling);
+    if (!this.#isLinksTurn) this.links.onSpace();
     this.waiting.flush();
   }
 

@@ -43,6 +43,8 @@ type Guard = Pick<
   'held' | 'onEntry' | 'onPause' | 'onApplied' | 'onFailed' | 'onReleased'
 >;
 
+type SnapshotWritten = (error: Error | undefined, written: WrittenSnapshot | undefined) => void;
+
 type AppliedLog = Pick<RaftNode, 'resumeApplying' | 'fail'>;
 
 interface ReplyReceiver {
@@ -269,18 +271,23 @@ export class ReplicatedMachine implements StateMachine {
     this.#machine.load(done);
   }
 
-  writeSnapshot(
-    directory: string,
-    done: (error: Error | undefined, written: WrittenSnapshot | undefined) => void,
-  ): void {
+  writeSnapshot(directory: string, done: SnapshotWritten): void {
+    this.#machine.writeSnapshot(directory, this.#checked(directory, done));
+  }
+
+  writeRecentSnapshot(directory: string, done: SnapshotWritten): void {
+    this.#machine.writeRecentSnapshot(directory, this.#checked(directory, done));
+  }
+
+  #checked(directory: string, done: SnapshotWritten): SnapshotWritten {
     const { checkSnapshot, onFatal } = this.#options;
-    this.#machine.writeSnapshot(directory, (error, written) => {
+    return (error, written) => {
       if (error === undefined && checkSnapshot !== undefined) {
         void checkSnapshot(directory).then((bad) => done(bad, bad ? undefined : written));
       } else if (!(error instanceof FatalMachineError)) done(error, written);
       // After a failure it throws at every call.
       else if (!this.#hasFailed) onFatal(error);
-    });
+    };
   }
 
   readSnapshot(directory: string, done: (error: Error | undefined) => void): void {

@@ -40,6 +40,8 @@ export interface RepliesOptions extends PortEvents {
   readonly beforeReply?: (pending: PendingCommand) => void;
   /** A read was answered whose client wants to be told when the keys change. */
   readonly onTrackedRead?: (pending: PendingCommand, reply: Reply) => void;
+  /** Whether the write gate is closed, so that waiting writes need not try. */
+  readonly isThrottling?: () => boolean;
 }
 
 interface Stranded {
@@ -181,7 +183,8 @@ export class Replies {
 
   #resumeIfThereIsSpace(): void {
     const { node, waiting } = this.#options;
-    if (node.pendingBytes <= limits.pendingBytesMax / 2) waiting.onSpace();
+    if (node.pendingBytes <= limits.pendingBytesMax / 2)
+      waiting.onSpace(this.#options.isThrottling);
   }
 
   // ---------------------------------------------------------------------------- stranded

@@ -35,9 +35,25 @@ export const linksLostReply = errorReply(
 /** Redis' reply for a slot without an owner. */
 export const slotNotServedReply = errorReply('CLUSTERDOWN Hash slot not served');
 export const diskLowReply = errorReply(
-  'MISCONF The disk has less free space than min-free-disk: commands that need more are refused, ' +
-    'deletes and reads go on. Delete keys or make room on the disk',
+  'MISCONF The disk has less free space than min-free-disk, after the space for the next ' +
+    'snapshot: commands that need more are refused, deletes and reads go on. Delete keys or make ' +
+    'room on the disk',
 );
+/** `server`: undefined for the leader's own. */
+export function diskFullReply(server: number | undefined): ErrorReply {
+  const disk = server === undefined ? 'The disk' : `The disk of server ${server}`;
+  return errorReply(
+    `MISCONF ${disk} is full, and has no space left even for deletes. Reads go on. Make room on ` +
+      'the disk or enlarge it',
+  );
+}
+export function voterDiskLowReply(server: number | undefined): ErrorReply {
+  return errorReply(
+    `MISCONF The disk of server ${server ?? '?'}, which is needed for a majority, is too small ` +
+      'for the data: commands that need more space are refused, deletes and reads go on. Delete ' +
+      'keys or make room on that disk',
+  );
+}
 /**
  * Redis' reply. All voters keep the data, so the `maxmemory` of another server may be the least.
  */

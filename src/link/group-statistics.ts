@@ -7,6 +7,7 @@ import type {
   SlotRange,
 } from '../../sqlite-sm/internal.js';
 import type { SlowLogEntry } from '../statistics/index.js';
+import type { WriteFlowReport } from './write-flow.js';
 
 /** The keys of a database. */
 export interface KeyCounts {
@@ -70,5 +71,6 @@ export interface GroupStatistics {
   readonly snapshots?: SnapshotReport;
   readonly search?: SearchStatistics;
   readonly feeds?: FeedStatistics;
+  readonly writes?: WriteFlowReport | undefined;
   readonly activity?: Activity;
 }

@@ -5,6 +5,7 @@ export { packStatistics, statisticsRequest, unpackStatistics } from './compat/st
 export {
   clusterDownReply,
   crossSlotReply,
+  diskFullReply,
   diskLowReply,
   handingOverReply,
   heldReply,
@@ -19,6 +20,7 @@ export {
   slotsMovingReply,
   uncertainReply,
   unknownElsewhereReply,
+  voterDiskLowReply,
   voterMemoryFullReply,
 } from './error-replies.js';
 export { FrameError, type FrameLayout, FrameReader, readJson } from './frame-reader.js';
@@ -113,4 +115,11 @@ export {
 export { SentCommand } from './sent-command.js';
 export { isSimple, type SimpleCommand, simpleCommandOf } from './simple-commands.js';
 export { largeReplyBytes, unsentReplies } from './unsent-replies.js';
+export {
+  type BacklogName,
+  backlogNames,
+  mergeWriteFlows,
+  type WriteDelayReport,
+  type WriteFlowReport,
+} from './write-flow.js';
 export { WriteLimits } from './write-limits.js';

@@ -43,6 +43,8 @@ export function ownVitals(
       totalBytes: of('holt_disk_total_bytes'),
       minFreeBytes: of('holt_disk_min_free_bytes'),
       isLow: of('holt_disk_low') === 1,
+      usableBytes: of('holt_disk_usable_bytes'),
+      neededBytes: of('holt_disk_needed_bytes'),
     },
     memory: {
       processBytes: of('redis_memory_used_bytes'),

@@ -40,6 +40,9 @@ export interface Vitals {
     readonly minFreeBytes: number;
     /** Writes are refused where this server leads. */
     readonly isLow: boolean;
+    /** As in INFO. Left out by releases before 0.24.0. */
+    readonly usableBytes?: number;
+    readonly neededBytes?: number;
   };
   readonly memory: {
     readonly processBytes: number;

@@ -15,6 +15,8 @@ export interface MemoryShares {
   inputBytes: number;
   /** SQLite's page cache for the write-backs of one group. */
   pageCacheBytes: number;
+  /** The largest live.db of one group that is read into the kernel's cache for a write-back. */
+  warmedFileBytes: number;
   /** Cold data that one group is fetching: each for small reads, large reads and writes. */
   fetchBytes: number;
   /** Cold data that is kept for one read. Large cold reads also wait for as many unsent bytes. */
@@ -39,6 +41,7 @@ export function memorySharesOf(limitBytes: number, groupCount: number): MemorySh
     commandBytes: clamp(ofGroup, MiB / 2, limits.pendingBytesMax),
     inputBytes: limitBytes / 32,
     pageCacheBytes: clamp(ofGroup, MiB, 32 * MiB),
+    warmedFileBytes: limitBytes / 4 / Math.max(1, groupCount),
     fetchBytes: clamp(ofGroup, MiB, 8 * MiB),
     pinnedBytes: clamp(limitBytes / 16, MiB, 128 * MiB),
     replyBytes: limitBytes / 3,

@@ -501,8 +501,8 @@ export const serverOptionTable = {
     min: MiB,
     meaning:
       'A snapshot is taken when the log since the last one has this size, or half the size of ' +
-      'that snapshot if that is more. With the default value it may be postponed while the ' +
-      'disk has plenty of space and a restart stays short',
+      'that snapshot if that is more. With the default value it may be postponed while a restart ' +
+      'stays short. With any value it is taken earlier if the disk has no room for such a log',
     whyDefault:
       'most disks have this space, and snapshots cost throughput; a restart after a power ' +
       'failure has to apply this log',
@@ -540,9 +540,9 @@ export const serverOptionTable = {
     default: 3600,
     isMutable: true,
     meaning:
-      'How far back a replica keeps earlier snapshots and log, to undo mistakes. Heavy writing ' +
-      'and low disk space shorten it; 0: none are kept',
-    whyDefault: 'most mistakes are noticed within an hour, and it costs about one more snapshot',
+      'How far back a replica keeps earlier snapshots and log, to undo mistakes. It is ' +
+      'shorter if the disk has no room for that; 0: none are kept',
+    whyDefault: 'most mistakes are noticed within an hour, and it takes only space that is free',
   },
   archive: {
     type: 'text',
@@ -613,10 +613,10 @@ export const serverOptionTable = {
     default: 1024 * MiB,
     isMutable: true,
     meaning:
-      'Below this much free space, a server transfers its leaderships, or else refuses writes' +
-      ' with MISCONF; 0: never',
-    whyDefault:
-      'enough for some seconds of writes at full speed, and then for deletes and a snapshot',
+      'Space that a server keeps free besides that for its next snapshots. If its data leaves ' +
+      'less, it transfers its leaderships, or else refuses writes with MISCONF; 0: no space is ' +
+      'reserved, no write is slowed or refused for the disk, and a full disk ends the process',
+    whyDefault: 'enough for some seconds of writes at full speed, and then for deletes',
   },
   'follower-format': {
     type: 'choice',

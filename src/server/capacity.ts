@@ -1,7 +1,7 @@
 // Answers `HOLT CLUSTER CAPACITY`: how much more this server can take.
 
 import { freeBytes } from '../disk/index.js';
-import { memoryBudget } from '../group/index.js';
+import { borrowedBytesIn, memoryBudget } from '../group/index.js';
 import type { ServerCapacity } from '../metadata/index.js';
 import type { ServerOptions } from '../options/index.js';
 import { threadCountOf } from './server-limits.js';
@@ -18,7 +18,7 @@ export function readCapacity(
       dataBytes: memoryBudget.dataBytes,
       maxmemory,
       evicts: maxmemoryPolicy.startsWith('allkeys'),
-      ...(bytes !== undefined && { diskBytes: bytes - minFreeDisk }),
+      ...(bytes !== undefined && { diskBytes: bytes + borrowedBytesIn(given.dir) - minFreeDisk }),
     }),
   );
 }

@@ -33,7 +33,7 @@ import {
   serverOf,
   writeIdentity,
 } from '../datadir/index.js';
-import type { Logger } from '../group/index.js';
+import { isOutOfSpace, type Logger, noRoomForSnapshot } from '../group/index.js';
 import type {
   Answer,
   GroupReport,
@@ -66,6 +66,8 @@ export interface HostedReplicasOptions extends Omit<ReplicaEvents, 'onFailed'> {
 }
 
 const retryMs = 1000;
+/** A start may copy and replay gigabytes before it finds that the disk is still full. */
+const spaceRetryMs = 10_000;
 /** File descriptors of a replica: SQLite's, and those of the ports on which it listens. */
 const descriptorsOfReplica = 8;
 
@@ -85,6 +87,8 @@ export class HostedReplicas {
   readonly #coming = new Set<number>();
   /** Groups whose replica has to be stopped before it can be started again. */
   readonly #failed = new Set<number>();
+  /** By group: when a replica that has run out of disk space is tried again. */
+  readonly #spaceRetryAtMs = new Map<number, number>();
   readonly #firstPort: FirstPort;
   /** Replicas may be stopped and started: the first map has come. */
   #isReady = false;
@@ -377,6 +381,9 @@ export class HostedReplicas {
     if (!nodeDescriptors.hasRoomFor('replica')) {
       return this.#wait(group, 'until clients disconnect: the limit of open files is too low');
     }
+    if (performance.now() < (this.#spaceRetryAtMs.get(group) ?? 0)) {
+      return this.#wait(group, 'until the disk has free space');
+    }
     const {
       configOf,
       log,
@@ -408,13 +415,26 @@ export class HostedReplicas {
       return true;
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;
+      if (
+        isOutOfSpace(error, this.#options.directoryOf(group)) &&
+        this.#options.options.minFreeDisk > 0
+      ) {
+        this.#spaceRetryAtMs.set(group, performance.now() + spaceRetryMs);
+        return this.#wait(group, `until the disk has free space: ${message}`);
+      }
       if (code !== 'EADDRINUSE') throw error;
       return this.#wait(group, `until its port is free: ${message}`);
     }
   }
 
   #onFailed(group: number, err: Error): void {
-    this.#options.log.error({ group, err }, 'the replica cannot apply its log: restarting it');
+    const { log, directoryOf } = this.#options;
+    if (isOutOfSpace(err, directoryOf(group))) {
+      log.error({ group, err }, 'the disk is full: the replica stops until there is space');
+      this.#spaceRetryAtMs.set(group, performance.now() + spaceRetryMs);
+    } else if (err.message === noRoomForSnapshot) {
+      log.warn({ group }, `${noRoomForSnapshot}: restarting the replica, to make one of live.db`);
+    } else log.error({ group, err }, 'the replica cannot apply its log: restarting it');
     this.#failed.add(group);
     if (this.#isReady) this.#change();
   }

@@ -21,7 +21,7 @@ import {
 } from '../backups/index.js';
 import { type ClusterView, type ServerRecord, within } from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
-import { freeBytesForHistory, type Logger, memoryBudget } from '../group/index.js';
+import { borrowedBytesIn, type Logger, memoryBudget } from '../group/index.js';
 import { metadataMember } from '../metadata/index.js';
 import {
   bucketAddressOf,
@@ -65,6 +65,9 @@ export interface BackupHost {
 
 /** A disk for backups that hangs keeps the server from its clients no longer than this. */
 const lookMsMax = 2000;
+
+const logBytesMin = 256 * 1024 * 1024;
+const freePerDataByte = 1.5;
 
 export class ServerBackups {
   readonly #options: BackupOptions;
@@ -249,11 +252,14 @@ export class ServerBackups {
     const { self, view, secrets, localUsers } = this.#host!;
     const minFreeBytes = this.#host!.minFreeDisk();
     const { users, isEncrypted, servers, removedGroups = [] } = view.map;
+    // A backup must leave room for the next snapshots, and for the log that is written meanwhile.
+    const logBytes = Math.max(minFreeBytes, logBytesMin);
+    const ownBytes = minFreeBytes + logBytes + freePerDataByte * memoryBudget.dataBytes;
     return {
       groups: groupsToCopy(view, self.serverNumber),
       removedGroups,
       reserveBytes: {
-        own: freeBytesForHistory(minFreeBytes, memoryBudget.dataBytes),
+        own: Math.max(minFreeBytes, ownBytes - borrowedBytesIn(this.#options.dir)),
         other: reserveBytes({ minFreeBytes, hasData: false, largestGroupBytes: 0 }),
       },
       servers: servers.map((server) => metadataMember(server)),

@@ -193,6 +193,8 @@ export class FaultyFiles implements Files {
   errorCodeOf: (operation: Operation, path: string) => Fault['code'] | undefined = () => undefined;
   /** No file can be made or grow. What has its place already can still be overwritten. */
   isFull = false;
+  /** The size of the disk, less what is kept outside these files. */
+  capacityBytes: (() => number) | undefined;
   /** Operations so far, for `cutAt`. */
   operations = 0;
 
@@ -259,6 +261,18 @@ export class FaultyFiles implements Files {
    */
   cutAt(nth: number): void {
     this.#cutIn = nth;
+  }
+
+  /** The size of the files whose paths match. */
+  bytesOf(pattern: RegExp): number {
+    let bytes = 0;
+    for (const [path, inode] of this.#names) if (pattern.test(path)) bytes += inode.byteLength;
+    return bytes;
+  }
+
+  freeBytes(): number {
+    if (this.capacityBytes === undefined) return Number.POSITIVE_INFINITY;
+    return Math.max(0, this.capacityBytes() - this.bytesOf(/./));
   }
 
   get isDead(): boolean {
@@ -542,7 +556,10 @@ export class FaultyFiles implements Files {
       const error = systemError(waiting.fault.code, operation, path);
       return { error, isShort: waiting.fault.isShort ?? false };
     }
-    const code = this.isFull && isGrowing ? 'ENOSPC' : this.errorCodeOf(operation, path);
+    const code =
+      isGrowing && (this.isFull || this.freeBytes() === 0)
+        ? 'ENOSPC'
+        : this.errorCodeOf(operation, path);
     if (code === undefined) return undefined;
     return { error: systemError(code, operation, path), isShort: false };
   }

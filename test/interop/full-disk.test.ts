@@ -1,8 +1,8 @@
 // The disk of one server fills up: its process ends and says why, the others go on, and with space
 // again it catches up.
 //
-// Nothing keeps a part of the disk free here: `min-free-disk` is off, and looks at the leader's
-// alone.
+// Nothing keeps a part of the disk free here: `min-free-disk` is 0, which turns the disk
+// account off. fixed-disks.test.ts has the same fault with the account.
 
 import assert from 'node:assert/strict';
 import { ClusterUnderTest } from './cluster-under-test.js';

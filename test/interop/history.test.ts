@@ -194,13 +194,13 @@ describe('History on the servers', () => {
     assert.deepEqual(await stringsAt(flushId), beforeFlush);
   });
 
-  it('survives a restart, and is deleted before the disk is low', async () => {
+  it('survives a restart, and is deleted when the disk has no room for it', async () => {
     const server = cluster.server(2);
     await server.start();
     assert(Number((await server.info('raft')).get('raft_history_bytes')) > 0);
     const { bavail, bsize } = fs.statfsSync(cluster.directory);
-    await server.call('CONFIG', 'SET', 'min-free-disk', Math.floor(0.7 * bavail * bsize));
-    await eventually('it is deleted', async () => keptFiles(2, /log|snapshot/).length === 0);
-    assert.doesNotMatch(server.log, /nearly full/);
+    await server.call('CONFIG', 'SET', 'min-free-disk', 2 * bavail * bsize);
+    await eventually('it is deleted', async () => keptFiles(2, /log|packed|snapshot/).length === 0);
+    assert.equal((await server.info('persistence')).get('history_cut_short'), '1');
   });
 });

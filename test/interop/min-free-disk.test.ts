@@ -87,7 +87,9 @@ describe('A disk that is nearly full', () => {
     const info = await server.info('everything');
     assert.equal(info.get('disk_low'), '1');
     const free = Number(info.get('disk_free_bytes'));
-    assert(free > 0 && free < 27 * 1024 * 1024, `${free} bytes are free`);
+    // The space of the next snapshot is free too, but the log has hardly any.
+    assert(free > 24 * 1024 * 1024, `${free} bytes are free`);
+    assert(Number(info.get('disk_log_allowance_bytes') ?? Number.NaN) < 9 * 1024 * 1024);
     assert.match(info.get('errorstat_MISCONF') ?? '', /^count=[1-9]/);
     assert.match(
       server.log,

@@ -38,11 +38,10 @@ const problems: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   HoltReplicaStuck: { holt_raft_held_index: '912' },
   HoltReplicasDiffer: { holt_cluster_differing_groups: '1' },
   HoltDiskLow: { holt_disk_low: '1' },
-  HoltDiskFillsUp: {
-    holt_disk_free_bytes: '2000-2',
-    holt_disk_total_bytes: '10000',
-    holt_disk_min_free_bytes: '100',
-  },
+  HoltDiskFillsUp: { holt_disk_usable_bytes: '10000', holt_disk_needed_bytes: '8000+2' },
+  HoltHistoryCutShort: { holt_history_cut_short: '1' },
+  HoltWritesSlowed: { 'holt_writes_delayed_seconds_total backlog="log"': '0+30' },
+  HoltVoterLeftBehind: { holt_voters_left_behind: '1' },
   HoltMemoryRunsOut: { holt_value_memory_needed_bytes: '95', holt_value_memory_limit_bytes: '100' },
   HoltMaxmemoryNear: {
     redis_memory_used_dataset_bytes: '95',

@@ -101,6 +101,7 @@ describe('Programs in TypeScript', () => {
     '0.22.0',
     '0.23.0',
     '0.23.1',
+    '0.23.2',
   ] as const) {
     it(`find every export of ${release}, with its type [slow]`, () => {
       assert.deepEqual(breaksBetween(readExports(releasedTypes(release)), present), []);

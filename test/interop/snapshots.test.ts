@@ -8,8 +8,12 @@ import { join } from 'node:path';
 import { Sqlite } from '../../sqlite-sm/storage/driver.js';
 import { ClusterUnderTest, runHolt, type ServerUnderTest } from './cluster-under-test.js';
 import { eventually } from './eventually.js';
+import { mountSmallDisk, unmountDisk } from './small-disk.js';
 
 const MiB = 1024 * 1024;
+const diskMiB = 360;
+/** The history leaves `min-free-disk` and another 256 MiB free. */
+const historyBytesMax = (diskMiB - 32 - 256) * MiB;
 const keyCount = 200;
 const valueBytes = 10_000;
 
@@ -49,16 +53,23 @@ describe('Snapshots', () => {
         '8mb',
         '--max-segment-file-size',
         '2mb',
-        '--history-window',
-        '0',
         '--snapshots-kept',
         '2',
+        '--min-free-disk',
+        '32mb',
       ],
+      prepare: async ([only]) => {
+        await mountSmallDisk(only!, `${diskMiB}m`);
+      },
     });
     server = cluster.server(1);
     snapshotsPath = join(server.groupDirectory, 'snapshots');
   });
-  after(() => cluster.dispose());
+  after(async () => {
+    server.killIfRunning();
+    await unmountDisk(server.directory);
+    cluster.dispose();
+  });
 
   /** Overwrites all keys, as many times. */
   async function write(rounds: number): Promise<void> {
@@ -121,11 +132,14 @@ describe('Snapshots', () => {
         return snapshotNames().sort().at(-1)! > newestBefore;
       });
       await eventually(`no more than ${most} bytes after part ${part}`, () => {
-        return diskBytes(server.groupDirectory) <= most;
+        const historyBytes = diskBytes(join(server.groupDirectory, 'history'));
+        const ownBytes = diskBytes(server.groupDirectory) - historyBytes;
+        return ownBytes <= most && historyBytes <= historyBytesMax;
       });
     }
     assert(written * valueBytes > 2 * most);
     const info = await server.info();
+    assert(Number(info.get('raft_history_bytes')) > 0);
     assert(Number(info.get('raft_base_index')) > 0);
     assert(Number(info.get('raft_snapshot_index')) > 0);
     assert.equal(info.get('rdb_last_bgsave_status'), 'ok');

@@ -55,6 +55,8 @@ const commits = {
   '0.23.0': 'abb9434da2f1ac80476e7104ca1b983af292ce84',
   /** Apply version 21. */
   '0.23.1': '8da3ee6cef4625d146e0cd23e0b5c4988a0be039',
+  /** Apply version 21. */
+  '0.23.2': 'e87192aed1f28569b9a7ffca0e42cd104f3d67d7',
 };
 
 type Release = keyof typeof commits;
@@ -76,6 +78,7 @@ const bundledWithTypes: readonly Release[] = [
   '0.22.0',
   '0.23.0',
   '0.23.1',
+  '0.23.2',
 ];
 const folders = ['lua', 'resp', 'raft', 'sqlite-sm', 'src', 'scripts'];
 const root = resolve(import.meta.dirname, '../../..');

@@ -197,6 +197,7 @@ export class Cluster {
       ...(plan.feeds && { hasFeeds: true }),
       ...(plan.searches && { searches: plan.searches }),
       ...(plan.archive && { archiveMaxBacklog: () => backlogLimitAt(plan, world.nowMs) }),
+      ...(plan.disks && { disks: plan.disks }),
       ...(plan.hasNotifications && { hasNotifications: true }),
       ...(plan.hasFatalCommands && { leftOut: () => this.leftOut }),
       diskMsMax: plan.diskMsMax,

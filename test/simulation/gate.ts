@@ -8,7 +8,7 @@ import { Session } from '../../src/frontend/connection/session.js';
 import type { Dispatcher } from '../../src/frontend/dispatcher.js';
 import { ReplicaPort } from '../../src/frontend/replica-port.js';
 import type { ReplicaContext, ServerContext } from '../../src/frontend/server-context.js';
-import { Capacity } from '../../src/group/capacity/capacity.js';
+import { Capacity, type CapacityOptions } from '../../src/group/capacity/capacity.js';
 import { GroupVersion } from '../../src/group/group-version.js';
 import { KeyChanges } from '../../src/group/key-changes.js';
 import { ReplicaGate, type ReplicaGateOptions } from '../../src/group/replica-gate.js';
@@ -23,7 +23,14 @@ import type { SimSocket } from './sim-socket.js';
 export interface GateOptions
   extends Omit<
     ReplicaGateOptions,
-    'onEvent' | 'capacity' | 'settings' | 'slots' | 'versions' | 'waiting' | 'blocked'
+    | 'onEvent'
+    | 'capacity'
+    | 'settings'
+    | 'slots'
+    | 'versions'
+    | 'waiting'
+    | 'blocked'
+    | 'onIndexingLimit'
   > {
   /** Omitted: there is one group. */
   readonly slots?: ServedSlots;
@@ -31,6 +38,8 @@ export interface GateOptions
   readonly onFault: (text: string) => void;
   /** Free space on the disk is below what must stay free. */
   readonly disk: { readonly isLow: boolean };
+  /** Omitted: writes never wait. */
+  readonly flow?: CapacityOptions['flow'];
   readonly hasNotifications: boolean;
   /** For the searches of its clients. */
   readonly coordinator: Pick<
@@ -48,12 +57,13 @@ export class Gate extends ReplicaGate {
   readonly #dispatcher: Dispatcher;
   #connections = 0;
 
-  constructor({ onFault, disk, hasNotifications, coordinator, ...options }: GateOptions) {
+  constructor({ onFault, disk, flow, hasNotifications, coordinator, ...options }: GateOptions) {
     const { node, machine, topology, measurements, slots, timers } = options;
     const keyChanges = new KeyChanges({ machine, timers });
     const watch = new SimKeyWatch(timers, hasNotifications, () => keyChanges.onUse());
     const capacity = new Capacity({
       disk,
+      ...(flow && { flow }),
       data: { isFull: false },
       memory: { isExhausted: false },
       voters: { fullServer: undefined },
@@ -66,6 +76,7 @@ export class Gate extends ReplicaGate {
       ...options,
       ...port,
       capacity: capacity,
+      onIndexingLimit: (limit) => this.limitWrites(limit),
       // All servers of a simulation are of one build.
       versions: new GroupVersion({
         log: node,

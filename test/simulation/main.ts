@@ -76,6 +76,10 @@ const given = await yargs(hideBin(process.argv))
     type: 'boolean',
     describe: 'Short runs in which replicas have different amounts of memory, and slow reads',
   })
+  .option('disks', {
+    type: 'boolean',
+    describe: 'Disks have a finite size, a writer floods the log, and a follower is slow',
+  })
   .option('searches', {
     type: 'boolean',
     describe: 'Short runs in which clients write documents, change indexes and search',
@@ -110,6 +114,7 @@ const changes: PlanChanges = {
   ...(given.fatalCommands === true && { fatalCommands: true }),
   ...(given.allTypes === true && { allTypes: true }),
   ...(given.cold === true && { cold: true }),
+  ...(given.disks === true && { disks: true }),
   ...(given.threads === true && { threads: true }),
   ...(given.variedClients === true && { variedClients: true }),
   ...(given.searches === true && { searches: true }),

@@ -10,6 +10,7 @@ import { randomInteger } from '../faults/seeded-random.js';
 import type { ArchivePlan } from './archive/plan.js';
 import { collectionLetters } from './collections.js';
 import type { CommandMix } from './commands.js';
+import type { DiskPlan } from './disks/plan.js';
 import type { FeedPlan } from './feeds/plan.js';
 import type { SearchPlan } from './searches/plan.js';
 import { type ThemeName, themeNames, themes } from './themes.js';
@@ -113,6 +114,8 @@ export interface Plan {
   readonly searches?: SearchPlan;
   /** Clients create a change feed, and write its keys. */
   readonly feeds?: FeedPlan;
+  /** The disks have a size, and a writer floods the log. */
+  readonly disks?: DiskPlan;
   /** Uploaders copy the logs to a bucket. */
   readonly archive?: ArchivePlan;
   /** How often each comes, in a second. */
@@ -142,6 +145,7 @@ export interface PlanChanges {
   /** Half of the writers' requests are random commands of all data types. */
   readonly allTypes?: true;
   readonly cold?: true;
+  readonly disks?: true;
   readonly scans?: true;
   readonly feeds?: true;
 }
@@ -390,6 +394,7 @@ export function changeWords(changes: PlanChanges): string[] {
   if (changes.scans) words.push('--scans');
   if (changes.feeds) words.push('--feeds');
   if (changes.cold) words.push('--cold');
+  if (changes.disks) words.push('--disks');
   if (changes.threads) words.push('--threads');
   if (changes.variedClients) words.push('--varied-clients');
   if (changes.searches) words.push('--searches');

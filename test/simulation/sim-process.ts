@@ -48,6 +48,7 @@ import { MovingSlots } from '../../src/group/slots/moving-slots.js';
 import { ServedSlots } from '../../src/group/slots/served-slots.js';
 import { readMessage } from '../../src/group/two-phase-commit/messages.js';
 import { TwoPhaseCommit } from '../../src/group/two-phase-commit/two-phase-commit.js';
+import type { FlowControl } from '../../src/group/write-gate/flow-control.js';
 import { connectInProcess } from '../../src/link/in-process.js';
 import type { SlotTask } from '../../src/metadata/group-report.js';
 import { Measurements } from '../../src/statistics/measurements.js';
@@ -61,6 +62,7 @@ import { defaultOptions } from '../src/options/default-options.js';
 import { backlogOf, startArchiveSource } from './archive/replica-source.js';
 import { AwakeTimers } from './awake-timers.js';
 import { AwakeConnection, AwakeTransport } from './awake-transport.js';
+import { keeperOf, startFlow } from './disks/sim-flow.js';
 import { fatalCommand } from './fatal-commands.js';
 import { Gate } from './gate.js';
 import { longCommand, longCommandRecord, msOf } from './long-command.js';
@@ -127,6 +129,9 @@ export class SimProcess {
   #leftOut: LeftOut | undefined;
   /** Undefined in runs without an archive. */
   archiveSource: ArchiveSource | undefined;
+  /** Both undefined in runs whose disks have no size. */
+  flow: FlowControl | undefined;
+  onStopping: (() => void) | undefined;
 
   constructor(server: SimServer) {
     this.#server = server;
@@ -149,6 +154,11 @@ export class SimProcess {
   get machine(): SqliteStateMachine {
     assert(this.#machine !== undefined, 'The process has not started');
     return this.#machine;
+  }
+
+  get gate(): Gate {
+    assert(this.#gate !== undefined, 'The process has not started');
+    return this.#gate;
   }
 
   get twoPhase(): TwoPhaseCommit {
@@ -231,6 +241,7 @@ export class SimProcess {
     this.#proxy = proxy;
     const replicated = this.#replicate(machine, measurements);
     const backlog = backlogOf(server);
+    const keeper = keeperOf(server);
     const node: RaftNode = new RaftNode({
       ...storage,
       identity,
@@ -245,6 +256,7 @@ export class SimProcess {
       timers,
       chance,
       ...(backlog && { compactable: (index: number) => backlog.compactable(index) }),
+      ...(keeper && { space: keeper }),
       events: {
         onLeadershipChange: () => {
           this.#isProbed = false;
@@ -276,9 +288,13 @@ export class SimProcess {
         },
         onReadsDropped: (contexts) => gate.replies.onReadsDropped(failOwnReads(contexts)),
         onReadsRedirected: (contexts) => gate.replies.onReadsRedirected(failOwnReads(contexts)),
-        onSnapshot: (event) => server.onSnapshot(event),
+        onSnapshot: (event) => {
+          server.onSnapshot(event);
+          if (event.kind === 'taken') keeper?.onSnapshotTaken(event.byteLength, event.milliseconds);
+        },
         onApplied: () => {
           this.#eviction?.look(gate);
+          this.flow?.gate.reconsider();
           gate.onApplied();
           this.#feeds?.onApplied();
         },
@@ -293,6 +309,7 @@ export class SimProcess {
     });
     this.#node = node;
     const guarded = guardedTimers(timers, (error) => server.onFatal(error));
+    this.flow = keeper && startFlow(server, keeper, this.#memory, () => gate);
     const gate: Gate = new Gate({
       node,
       machine,
@@ -301,7 +318,8 @@ export class SimProcess {
       measurements,
       clock,
       timers: guarded,
-      disk: server,
+      disk: keeper?.account ?? server,
+      flow: this.flow,
       hasNotifications: server.hasNotifications,
       onFault: (text) => server.onViolation(text),
       search: this.#searchSurroundings(guarded, portChance.random),
@@ -459,7 +477,7 @@ export class SimProcess {
       timers,
       clock: this.#server.clock,
       chance: this.#server.world.chance(),
-      onWriteLimit: (limit) => gate.limitWrites('feeds', limit),
+      onWriteLimit: (limit) => gate.limitWrites(limit),
       onEvent: (_level, text, fields) => this.#onPortEvent(`in a feed: ${text}`, fields),
     });
   }
@@ -809,6 +827,7 @@ export class SimProcess {
   /** Hands over, answers what was taken, closes; `done` when nothing is left to be done. */
   stop(done: () => void): void {
     this.node.stop(() => {
+      this.onStopping?.();
       this.#gate!.waiting.flush();
       this.#housekeeping!.stop();
       this.#slots?.stop();

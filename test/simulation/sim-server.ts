@@ -32,6 +32,8 @@ import { FaultyFiles, PowerLost } from '../faults/faulty-files.js';
 import type { SimNetwork } from '../faults/sim-network.js';
 import { SimClock, type SimWorld } from '../faults/sim-world.js';
 import { describeMessage } from '../raft/core/describe-message.js';
+import type { DiskPlan } from './disks/plan.js';
+import { liveBytesOf } from './disks/sim-flow.js';
 import type { Evictions } from './evictions.js';
 import { isFatalCommand } from './fatal-commands.js';
 import type { Flushes } from './flushes.js';
@@ -98,6 +100,7 @@ export interface SimServerOptions {
   readonly hasVariedClients?: true;
   readonly hasFeeds?: true;
   readonly searches?: SearchPlan;
+  readonly disks?: DiskPlan;
   /** Only in runs with an archive. */
   readonly archiveMaxBacklog?: () => number;
   /** Keyspace notifications are on. */
@@ -158,9 +161,9 @@ export class SimServer {
       const isSlowed = this.slowMs > 0 && world.random() < this.slowShare;
       return 0.05 + (isSlowed ? this.slowMs : 0) + world.random() * diskMsMax * slow;
     };
-    const later = (callback: () => void): void => {
+    const later = (callback: () => void, extraMs = 0): void => {
       const process = this.#process;
-      world.after(draw(), () => {
+      world.after(draw() + extraMs, () => {
         if (process === undefined) callback();
         else process.timers.run(callback);
       });
@@ -168,7 +171,8 @@ export class SimServer {
     this.disk = new FaultyFiles({
       later: (callback, path) => {
         options.watcher.onDiskOperation(this, partOf(path));
-        later(callback);
+        const isOwnSnapshot = path.includes('/snapshots/tmp-');
+        later(callback, isOwnSnapshot ? options.disks?.snapshotMs : 0);
       },
       onCut: () => {
         this.tell('the power goes in the middle of an operation of the disk');
@@ -188,6 +192,8 @@ export class SimServer {
       later: this.stateLater,
       fault: (operation) => this.machineFault(operation),
     });
+    const { disks } = options;
+    if (disks) this.disk.capacityBytes = () => disks.capacityBytes - liveBytesOf(this);
     this.search = options.searches && new ServerSearch(world, options.searches);
     this.clock = new SimClock(world, world.integer(1_000, 1_000_000));
     this.born = createStorage({
@@ -270,6 +276,10 @@ export class SimServer {
 
   get hasNotifications(): boolean {
     return this.#options.hasNotifications === true;
+  }
+
+  get disks(): DiskPlan | undefined {
+    return this.#options.disks;
   }
 
   get archiveMaxBacklog(): (() => number) | undefined {

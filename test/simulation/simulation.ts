@@ -29,6 +29,8 @@ import { isCollection, readOf } from './collections.js';
 import { CommandSource } from './commands.js';
 import { CrossGroupClient } from './cross-group-client.js';
 import { accounts, CrossGroupCommands, ledgers, queues } from './cross-group-commands.js';
+import { Flood } from './disks/flood.js';
+import { withFiniteDisks } from './disks/plan.js';
 import { Evictions } from './evictions.js';
 import { FatalCommands } from './fatal-commands.js';
 import { Faults } from './faults.js';
@@ -183,7 +185,8 @@ function planOf({ seed, random }: SimWorld, changes: PlanChanges): Plan {
   const piping = withPipelineClients(withTwoPhaseCommits(moving, seed, changes), seed, changes);
   const searching = withSearches(withVariedClients(piping, seed, changes), seed, changes);
   const scanning = withScans(searching, seed, changes);
-  return withColdData(withFeeds(scanning, seed, changes), seed, changes);
+  const cold = withColdData(withFeeds(scanning, seed, changes), seed, changes);
+  return withFiniteDisks(cold, seed, changes);
 }
 
 class Simulation {
@@ -200,6 +203,7 @@ class Simulation {
   readonly #clients: readonly Client[];
   readonly #searches: Searches | undefined;
   readonly #feeds: Feeds | undefined;
+  #flood: Flood | undefined;
   /** Undefined where no slots move. */
   readonly #slotMoves: SlotMoves | undefined;
   /** Empty where no command crashes every replica. */
@@ -404,10 +408,13 @@ class Simulation {
     for (const client of this.#clients) client.start();
     this.#searches?.awaitIndex(progressMsMax);
     this.#feeds?.start(progressMsMax, this.#slotMoves);
+    const { disks } = this.#plan;
+    this.#flood = disks && new Flood(this.#world, this.#groups[0]!.cluster, disks);
   }
 
   #finish(faults: readonly Faults[]): Outcome {
     this.#recover();
+    this.#flood?.checkSteadyState();
     if (this.#plan.archive === undefined && this.#feeds === undefined) this.#goOnWithout();
     const verdict = this.#comeToRest();
     return {

@@ -22,6 +22,7 @@ export function makeWrittenKeyspace(
 ): { readonly keyspace: Keyspace; readonly changes: WriteBack } {
   const changes: WriteBack = new WriteBack({
     dataBytes: () => 0,
+    giveWay: (goOn) => goOn(),
     disk,
     head,
     databases: () => keyspace.databases.all,

@@ -118,6 +118,16 @@ describe('A large write-back', () => {
     assert.deepEqual([...starts], ['live at 1', `snapshot at 1: ${interrupted}`, 'live at 2']);
   });
 
+  it('pauses for a new leader that awaits the log, but not for ever', () => {
+    subject = new Subject();
+    subject.machine.writeBacks.isLogAwaited = () => true;
+    subject.overwrite(keyCount, 'b');
+    subject.stepped.pass(5000);
+    assert.deepEqual([subject.syncCount, subject.machine.savedIndex], [1, 1]);
+    subject.stepped.pass(6000);
+    assert.equal(subject.machine.savedIndex, 2);
+  });
+
   it('is at most one part ahead of the disk, except for keys that commands change', () => {
     subject = new Subject();
     subject.overwrite(keyCount, 'b');

@@ -331,6 +331,7 @@ async function open(start: StartOptions, opened: Opened, warnings: string[]): Pr
     voteFile: recorded,
     members: { initial, present: initial.voters.map(({ replicaId }) => replicaId) },
     maxSegmentFileSize: options.maxSegmentFileSize,
+    minFreeBytes: 0,
     bootId,
     counts: new KeyspaceCounts(),
     log: loggerInto(warnings),

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: holt
 description: A replicated, durable store for Redis clients
-version: 0.23.2
-appVersion: 0.23.2
+version: 0.24.0
+appVersion: 0.24.0
 kubeVersion: ">=1.25.0-0"

@@ -55,6 +55,8 @@ interface Sending {
   readonly to: ReplicaId;
   /** Undefined while the connection is being opened, or while the transfer waits to be repeated. */
   sender: SnapshotSender | undefined;
+  /** Of the snapshot, while there is a `sender`. */
+  index?: LogIndex;
   /** Allows the snapshot to be removed. */
   release: () => void;
   cancelRetry: (() => void) | undefined;
@@ -143,6 +145,20 @@ export class SnapshotTransfers {
     });
   }
 
+  sentIndexOf(to: ReplicaId): LogIndex | undefined {
+    const sending = this.#sending.get(to);
+    return sending?.sender && sending.index;
+  }
+
+  /** The disk needs the space of all but the newest snapshot. A transfer that ends is repeated. */
+  releaseOlder(isAwaited: (to: ReplicaId) => boolean): void {
+    this.#catchUps.stop();
+    const newestIndex = this.#options.store.newest?.manifest.index;
+    for (const { to, sender, index } of [...this.#sending.values()]) {
+      if (index !== newestIndex && !isAwaited(to)) sender?.stop('its space is needed here');
+    }
+  }
+
   /** The leadership has ended: the next leader sends snapshots now. */
   stopSending(): void {
     const all = [...this.#sending.values()];
@@ -166,6 +182,7 @@ export class SnapshotTransfers {
     }
     sending.release = store.acquire(snapshot);
     const { index } = snapshot.manifest;
+    sending.index = index;
     sending.sender = new SnapshotSender({
       ...this.#options,
       snapshot,

@@ -126,7 +126,7 @@ class DiskServer {
   }
 
   #open(question: Question & { readonly kind: 'open' }): void {
-    const { directory, bootId, replicaId, cacheBytes, appliedBytes } = question;
+    const { directory, bootId, replicaId, cacheBytes, warmedBytesMax, appliedBytes } = question;
     const { files, timers, clock } = this.#effects;
     this.#options = {
       directory,
@@ -139,6 +139,7 @@ class DiskServer {
         },
       },
       clock,
+      warmedBytesMax,
       ...(cacheBytes === undefined ? {} : { cacheBytes }),
       isShared: true,
       appliedBytes,

@@ -95,6 +95,8 @@ export interface WriteBackHead extends StateHead {
    * spaces. The arrays belong to the disk from now on.
    */
   readonly deleted: readonly Float64Array[];
+  /** @internal An estimate of the pages that the write-back changes. */
+  readonly changedBytes?: number;
   /** Sessions that are new or changed, and numbers of those that have ended. */
   readonly sessions: readonly SessionRow[];
   readonly closedSessions: readonly number[];

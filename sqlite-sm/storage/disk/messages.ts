@@ -23,6 +23,8 @@ export type Question =
       /** @internal */
       readonly replicaId?: string | undefined;
       readonly cacheBytes: number | undefined;
+      /** @internal */
+      readonly warmedBytesMax?: number | undefined;
       /** Shared memory. */
       readonly appliedBytes: Float64Array;
     }

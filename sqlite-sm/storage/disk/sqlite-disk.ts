@@ -17,6 +17,7 @@ import type { Element } from '../../base/element.js';
 import { asFatal, FatalMachineError, IncompleteDatabaseError } from '../../base/errors.js';
 import type { DatabaseOptions } from '../database.js';
 import { isDamage, isOfOtherTables, isOutdated } from '../error-kinds.js';
+import { CacheWarmer } from './cache-warmer.js';
 import type { Disk, DiskDone, StoredState, WriteBackHead } from './disk.js';
 import { sumStoredKeys } from './key-sums.js';
 import { checkpointedFrames, createEmptyDatabase, removeDatabaseFiles } from './live-database.js';
@@ -45,6 +46,8 @@ export interface DiskOptions extends DatabaseOptions {
   readonly files: MachineFiles;
   readonly timers: MachineTimers;
   readonly clock: MachineClock;
+  /** @internal A live.db up to this size may be read into the page cache as a whole. Default 0. */
+  readonly warmedBytesMax?: number | undefined;
   /** The counter of `noteApplied`, when that is called in another thread. */
   readonly appliedBytes?: Float64Array;
   /**
@@ -75,9 +78,9 @@ export class SqliteDisk implements Disk {
   #status: 'open' | 'replacing' | 'failed' | 'closed' = 'open';
   /** Between `begin` and `commit`. */
   #isWriting = false;
-  /** Of a part of a write-back, and of the migration. */
-  #syncsUnderWay = 0;
-  readonly #whenSynced: (() => void)[] = [];
+  /** Syncs of a part of a write-back and of the migration, and reads of the cache warmer. */
+  #operationsUnderWay = 0;
+  readonly #whenFileIsIdle: (() => void)[] = [];
   /** Set until its last row is read. Nothing may be written meanwhile. */
   #reader: StoredRows | undefined;
   /** The last entry that is in the file, and the one that the write-back under way leads to. */
@@ -88,6 +91,7 @@ export class SqliteDisk implements Disk {
   /** The snapshot that is being written. */
   #snapshot: SnapshotWriter | undefined;
   #reclaimer: Reclaimer;
+  #warmer: CacheWarmer;
   #migration: StringMigration;
 
   /**
@@ -140,6 +144,7 @@ export class SqliteDisk implements Disk {
     this.#at = endOf(at);
     this.#nextAt = this.#at;
     this.#reclaimer = this.#makeReclaimer();
+    this.#warmer = this.#makeWarmer();
     this.#migration = this.#makeMigration();
   }
 
@@ -152,6 +157,8 @@ export class SqliteDisk implements Disk {
       this.#nextAt = endOf(head);
       this.#store.begin();
       this.#store.writeHead(head);
+      const fileBytes = this.#options.files.stat(this.#path)?.byteLength ?? 0;
+      this.#warmer.onWriteBack(head.changedBytes ?? 0, fileBytes);
     });
   }
 
@@ -187,12 +194,11 @@ export class SqliteDisk implements Disk {
 
   /** `done` is not called after `replace` or `close`. */
   #sync(done: DiskDone): void {
-    this.#syncsUnderWay += 1;
+    this.#operationsUnderWay += 1;
     this.#store.live.file.sync((error) => {
-      this.#syncsUnderWay -= 1;
       const isWanted = this.#status === 'open';
       const failure = error && this.#onSyncFailure(error);
-      if (this.#syncsUnderWay === 0) for (const callback of this.#whenSynced.splice(0)) callback();
+      this.#onOperationEnded();
       if (isWanted) done(failure);
     });
   }
@@ -362,8 +368,8 @@ export class SqliteDisk implements Disk {
   /** Calls back when no operation on the descriptor of the main file is under way. */
   #releaseFile(reason: string, callback: () => void): void {
     const afterSync = (): void => {
-      if (this.#syncsUnderWay === 0) callback();
-      else this.#whenSynced.push(callback);
+      if (this.#operationsUnderWay === 0) callback();
+      else this.#whenFileIsIdle.push(callback);
     };
     if (this.#snapshot === undefined) afterSync();
     else this.#snapshot.stop(new Error(reason), afterSync);
@@ -394,6 +400,7 @@ export class SqliteDisk implements Disk {
         this.#at = endOf(state);
         this.#status = 'open';
         this.#reclaimer = this.#makeReclaimer();
+        this.#warmer = this.#makeWarmer();
         this.#migration = this.#makeMigration();
       });
       done(result, result === undefined ? state : undefined);
@@ -450,7 +457,8 @@ export class SqliteDisk implements Disk {
     return new StringMigration({
       timers,
       database: this.#store.live.database,
-      isIdle: () => !this.#isWriting && !this.#reader && !this.#snapshot && !this.#syncsUnderWay,
+      isIdle: () =>
+        !this.#isWriting && !this.#reader && !this.#snapshot && !this.#operationsUnderWay,
       attempt: (work) => this.#attempt(work),
       sync: () =>
         this.#sync((failure) => {
@@ -461,6 +469,30 @@ export class SqliteDisk implements Disk {
           });
         }),
     });
+  }
+
+  #makeWarmer(): CacheWarmer {
+    const { clock, warmedBytesMax = 0 } = this.#options;
+    return new CacheWarmer({
+      clock,
+      fileBytesMax: warmedBytesMax,
+      read: (target, position, done) => {
+        this.#operationsUnderWay += 1;
+        this.#store.live.file.read(target, position, (error) => {
+          const isWanted = this.#status === 'open';
+          this.#onOperationEnded();
+          if (isWanted) done(error);
+          // It may have given way to this read.
+          if (isWanted && !this.#isWriting) this.#migration.start();
+        });
+      },
+    });
+  }
+
+  #onOperationEnded(): void {
+    this.#operationsUnderWay -= 1;
+    if (this.#operationsUnderWay > 0) return;
+    for (const callback of this.#whenFileIsIdle.splice(0)) callback();
   }
 
   #makeReclaimer(): Reclaimer {

@@ -27,6 +27,8 @@ export interface ThreadDiskOptions
     'directory' | 'bootId' | 'files' | 'cacheBytes' | 'restoreFrom' | 'onRestoreProgress'
   > {
   /** @internal As in `DiskOptions`. */
+  readonly warmedBytesMax?: number;
+  /** @internal As in `DiskOptions`. */
   readonly replicaId?: string | undefined;
   /** Leads to a thread that runs `serveDisk`. */
   readonly port: DiskPort<Question, Answer>;
@@ -70,7 +72,7 @@ export class ThreadDisk implements Disk {
   }
 
   private constructor(options: ThreadDiskOptions, done: OpenDone) {
-    const { directory, bootId, replicaId, cacheBytes, port } = options;
+    const { directory, bootId, replicaId, cacheBytes, warmedBytesMax, port } = options;
     this.#options = options;
     this.#path = `${directory}/live.db`;
     this.#port = port;
@@ -81,7 +83,15 @@ export class ThreadDisk implements Disk {
       (reason) => this.#onThreadGone(reason),
     );
     const appliedBytes = this.#appliedBytes;
-    port.post({ kind: 'open', directory, bootId, replicaId, cacheBytes, appliedBytes });
+    port.post({
+      kind: 'open',
+      directory,
+      bootId,
+      replicaId,
+      cacheBytes,
+      warmedBytesMax,
+      appliedBytes,
+    });
   }
 
   begin(head: WriteBackHead): void {

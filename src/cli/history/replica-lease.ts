@@ -113,7 +113,7 @@ export class ReplicaLease {
       ? manifest.files.map((file) => ({ ...file, name: `${manifest.snapshotId}/${file.name}` }))
       : [];
     await this.#download(
-      [...ofSnapshot, ...segmentsAfter(segments, baseIndex)],
+      [...ofSnapshot, ...segmentsAfter(segments, baseIndex).map((each) => each.packed ?? each)],
       directory,
       progress,
     );

@@ -219,6 +219,7 @@ export class ClusterProxy {
       scripts: () => keyspaces.scripts,
       search: () => keyspaces.search,
       feeds: () => keyspaces.feeds,
+      writeFlow: () => keyspaces.writeFlow,
       clusterCounts: () => clusterCounts(view),
       redundancy: () => {
         const { redundancy } = view.problems;

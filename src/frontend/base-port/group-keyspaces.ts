@@ -25,10 +25,12 @@ import {
   type Caller,
   type GroupStatistics,
   type KeyCounts,
+  mergeWriteFlows,
   PendingCommand,
   type ReplyTarget,
   type SnapshotReport,
   unpackStatistics,
+  type WriteFlowReport,
 } from '../../link/index.js';
 import type { SnapshotRequest } from './group-snapshots.js';
 
@@ -101,6 +103,10 @@ export class GroupKeyspaces {
 
   get feeds(): FeedStatistics {
     return sumFeedsOverGroups(this.#ofOwners.flatMap((answer) => answer?.feeds ?? []));
+  }
+
+  get writeFlow(): WriteFlowReport {
+    return mergeWriteFlows(this.#ofOwners.flatMap((answer) => answer?.writes ?? []));
   }
 
   /** The last report about snapshots from each group that may have keys. */

@@ -1,64 +1,50 @@
-// Whether the group has capacity for writes: on the disk of this replica, within `maxmemory`, and
-// in the memory of every voter. Beyond `maxmemory` keys are evicted. When the disk is nearly full
-// of data that has been deleted since, a snapshot of what is left frees space.
+// Whether the group has capacity for writes: on the disks of a majority, within `maxmemory`, and in
+// the memory of every voter. Beyond `maxmemory` keys are evicted. This file also runs the write
+// gate and the disk account of the replica.
 
-import {
-  type MemoryUse,
-  nodeTimers,
-  type RaftNode,
-  type SnapshotStore,
-  snapshotBytes,
-} from '../../../raft/internal.js';
+import { type MemoryUse, nodeClock, nodeTimers, type RaftNode } from '../../../raft/internal.js';
 import type { SqliteStateMachine } from '../../../sqlite-sm/internal.js';
 import type { Topology } from '../../cluster/index.js';
 import { memoryShares, type ServerOptions } from '../../options/index.js';
+import type { KeptParts } from '../disk/disk-keeper.js';
 import { Eviction, type EvictionOptions, type WaitingClients } from '../expiry/eviction.js';
 import type { GroupLimit } from '../expiry/group-limit.js';
 import type { Logger } from '../recovery/replica-state.js';
-import { Backpressure } from './backpressure.js';
+import { FlowControl, type FlowControlOptions } from '../write-gate/flow-control.js';
 import { Capacity, type HandingOver } from './capacity.js';
 import type { OwnCapacity } from './own-capacity.js';
 import { memoryBudget } from './thread-memory.js';
 import { VoterMemory } from './voter-memory.js';
 
-export interface CapacityWatchOptions {
+export interface CapacityWatchOptions
+  extends Pick<FlowControlOptions, 'journal' | 'onKeyLimit' | 'onOpen'>,
+    Pick<KeptParts, 'endOlderLeases' | 'onStuck'> {
   readonly own: OwnCapacity;
   /** Read for each use, because CONFIG SET changes them. */
-  readonly settings: Readonly<Pick<ServerOptions, 'maxmemorySamples' | 'maxSegmentFileSize'>>;
-  readonly node: Pick<
-    RaftNode,
-    'isLeader' | 'lagEntries' | 'removeSpares' | 'snapshotStatus' | 'status' | 'takeSnapshot'
-  > &
-    EvictionOptions['log'];
-  readonly machine: Pick<
-    SqliteStateMachine,
-    'appliedIndex' | 'savedIndex' | 'awaitsWriteBack' | 'keys'
-  > &
-    EvictionOptions['machine'];
-  readonly snapshots: Pick<SnapshotStore, 'newest'>;
-  readonly topology: Pick<Topology, 'voters'>;
+  readonly settings: Readonly<Pick<ServerOptions, 'maxmemorySamples'>>;
+  readonly node: Pick<RaftNode, 'isLeader' | 'status'> &
+    EvictionOptions['log'] &
+    FlowControlOptions['node'] &
+    KeptParts['node'];
+  readonly machine: Pick<SqliteStateMachine, 'keys'> &
+    EvictionOptions['machine'] &
+    FlowControlOptions['machine'];
+  readonly topology: Pick<Topology, 'find' | 'voters'>;
   /** As in `CapacityOptions`. */
   readonly handingOver: () => HandingOver;
-  /** Writes that have waited may go on. */
-  readonly onSpace: () => void;
   readonly versions: EvictionOptions['versions'];
   readonly log: Logger;
 }
 
-const diskCheckMs = 1000;
-const memoryCheckMs = 200;
+const lookMs = 200;
 
 export class CapacityWatch {
   readonly capacity: Capacity;
+  readonly flow: FlowControl;
   readonly #options: CapacityWatchOptions;
   readonly #voterMemory: VoterMemory;
   readonly #eviction: Eviction;
-  readonly #backpressure: Backpressure;
-  #cancels: readonly (() => void)[] = [];
-  /** The log that the last forced snapshot has left. Another one would not free it either. */
-  #residueBytes = 0;
-  /** The index of the newest snapshot when one was forced, until that has replaced it. */
-  #forcedAfter: number | undefined;
+  #cancelLooks: (() => void) | undefined;
 
   constructor(options: CapacityWatchOptions) {
     this.#options = options;
@@ -76,14 +62,16 @@ export class CapacityWatch {
       limits: () => this.#groupLimits,
       samples: () => settings.maxmemorySamples,
     });
-    this.#backpressure = new Backpressure({
-      log: node,
-      machine,
+    this.flow = new FlowControl({
+      ...options,
+      keeper: own.keeper,
       budget: memoryBudget,
       shares: memoryShares,
       pendingBytesMax: () => this.#eviction.pendingBytesMax,
+      serverOf: (replicaId) => topology.find(replicaId)?.serverNumber,
+      clock: nodeClock,
       timers: nodeTimers,
-      onSpace: options.onSpace,
+      onEvent: (level, text, fields) => options.log[level](fields, text),
     });
     this.capacity = new Capacity({
       machine,
@@ -93,30 +81,31 @@ export class CapacityWatch {
       voters: this.#voterMemory,
       lengthOf: (db, name) => machine.keys.stringLength(db, name),
       handingOver,
-      holdsWrites: () => this.#backpressure.holdsWrites(),
+      flow: this.flow,
     });
   }
 
   start(clients: WaitingClients): void {
-    this.#options.own.disk.start();
-    this.#cancels = [
-      nodeTimers.every(diskCheckMs, () => this.#makeSpace()),
-      nodeTimers.every(memoryCheckMs, () => {
-        this.#voterMemory.look();
-        this.#eviction.look(clients);
-      }),
-    ];
+    const { own, node, endOlderLeases, onStuck } = this.#options;
+    own.start({ node, followers: this.flow.followers, endOlderLeases, onStuck });
+    this.#cancelLooks = nodeTimers.every(lookMs, () => {
+      this.#voterMemory.look();
+      this.#eviction.look(clients);
+      this.flow.look();
+      own.checkSize();
+    });
   }
 
   stop(): void {
-    for (const cancel of this.#cancels) cancel();
-    this.#backpressure.stop();
-    this.#options.own.disk.stop();
+    this.#cancelLooks?.();
+    this.flow.gate.stop();
+    this.#options.own.stop();
   }
 
   /** To be called when entries were applied. */
   evict(clients: WaitingClients): void {
     this.#eviction.look(clients);
+    this.flow.gate.reconsider();
   }
 
   /** The limits of all voters that have one. */
@@ -124,33 +113,6 @@ export class CapacityWatch {
     const own = this.#options.own.groupLimit;
     const { groupLimits } = this.#voterMemory;
     return own === undefined ? groupLimits : [own, ...groupLimits];
-  }
-
-  /** The new snapshot replaces the last one and the log behind it. */
-  #makeSpace(): void {
-    const { own, node, machine, snapshots, settings } = this.#options;
-    if (!own.disk.isLow) {
-      this.#forcedAfter = undefined;
-      this.#residueBytes = 0;
-      return;
-    }
-    node.removeSpares();
-    const { newest } = snapshots;
-    const isNew = newest?.manifest.index === machine.appliedIndex;
-    if (isNew || node.snapshotStatus.isTaking) return;
-    const newestBytes = newest === undefined ? 0 : snapshotBytes(newest.manifest);
-    const index = newest?.manifest.index ?? 0;
-    const { logBytes } = node.status();
-    if (this.#forcedAfter !== undefined && index > this.#forcedAfter) {
-      this.#forcedAfter = undefined;
-      this.#residueBytes = logBytes;
-    }
-    // Only whole segments are freed.
-    const grownBytes = logBytes - this.#residueBytes;
-    const isTooSoon = this.#residueBytes > 0 && grownBytes < settings.maxSegmentFileSize;
-    if (2 * own.liveBytes >= newestBytes + (isTooSoon ? 0 : grownBytes)) return;
-    this.#forcedAfter = index;
-    node.takeSnapshot(() => {});
   }
 
   #onVoterMemory(server: number | undefined, memory: MemoryUse | undefined): void {

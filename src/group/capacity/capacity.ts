@@ -1,5 +1,5 @@
-// Whether there is capacity for a command: on the leader's disk, within `maxmemory`, in the memory
-// of every voter for names and short values, and in a string that it makes longer. A command
+// Whether there is capacity for a command: on the disks of a majority, within `maxmemory`, in the
+// memory of every voter for names and short values, and in a string that it makes longer. A command
 // that does not fit is refused before anything is appended, because what is committed is applied in
 // any case. Reads and deletes go on.
 
@@ -16,21 +16,27 @@ import {
   shortages,
   stringTooLong,
 } from '../../../sqlite-sm/internal.js';
-import type { DiskWatch } from '../../disk/index.js';
 import {
   concernsAllKeys,
+  diskFullReply,
   diskLowReply,
   handingOverReply,
   maxmemoryReply,
   memoryFullReply,
+  voterDiskLowReply,
   voterMemoryFullReply,
+  type WriteFlowReport,
 } from '../../link/index.js';
+import type { DiskAccount } from '../disk/account.js';
+import type { FlowControl } from '../write-gate/flow-control.js';
+import type { WriteGate } from '../write-gate/write-gate.js';
 
 /** Whether some slots are served by no group, and whether that has taken long. */
 export type HandingOver = 'no' | 'briefly' | 'long';
 
 export interface CapacityOptions {
-  readonly disk: Pick<DiskWatch, 'isLow'>;
+  readonly disk: Pick<DiskAccount, 'isLow'> &
+    Partial<Pick<DiskAccount, 'isFull' | 'isLeaderReserveSpent'>>;
   /** There is more data than `maxmemory`, and no key can be evicted. */
   readonly data: {
     readonly isFull: boolean;
@@ -46,7 +52,9 @@ export interface CapacityOptions {
   /** Left out: no slots move. */
   readonly handingOver?: () => HandingOver;
   /** Left out: writes never wait. */
-  readonly holdsWrites?: () => boolean;
+  readonly flow?: Pick<FlowControl, 'report' | 'shortDisk'> & {
+    readonly gate: Pick<WriteGate, 'holdsBatches' | 'holdsWrites' | 'isThrottling'>;
+  };
 }
 
 /** A class, because V8 keeps an object literal with getters as a hash table. */
@@ -57,15 +65,44 @@ export class Capacity {
     this.#options = options;
   }
 
-  /** Writes arrive faster than they are applied or saved, and the next one has to wait. */
+  /** The write gate is closed, and the next write has to wait. */
   holdsWrites(): boolean {
-    return this.#options.holdsWrites?.() === true;
+    return this.#options.flow?.gate.holdsWrites() === true;
+  }
+
+  /** As `WriteGate.holdsBatches`. */
+  holdsBatches(): boolean {
+    return this.#options.flow?.gate.holdsBatches() === true;
+  }
+
+  /** As `WriteGate.isThrottling`. */
+  get isThrottling(): boolean {
+    return this.#options.flow?.gate.isThrottling === true;
+  }
+
+  get writeFlow(): WriteFlowReport | undefined {
+    return this.#options.flow?.report;
+  }
+
+  /**
+   * The refusal for all writes, when not even the reserve is left. A flush may use the last of it,
+   * because it is the way out.
+   */
+  refusalOfAnyWrite(isFlush = false): ErrorReply | undefined {
+    const { disk, flow } = this.#options;
+    if (disk.isLow && (disk.isFull || (disk.isLeaderReserveSpent && !isFlush))) {
+      return diskFullReply(undefined);
+    }
+    const short = flow?.shortDisk;
+    return short?.isFull ? diskFullReply(short.server) : undefined;
   }
 
   /** The refusal for commands that need more space; undefined when they are accepted. */
   get refusal(): ErrorReply | undefined {
-    const { disk, data, memory, voters } = this.#options;
+    const { disk, data, memory, voters, flow } = this.#options;
     if (disk.isLow) return diskLowReply;
+    const short = flow?.shortDisk;
+    if (short !== undefined) return voterDiskLowReply(short.server);
     if (data.isFull) return maxmemoryReply(data.fullServer);
     if (memory.isExhausted) return memoryFullReply;
     const { fullServer } = voters;
@@ -77,8 +114,8 @@ export class Capacity {
    * most of them only release something.
    */
   get shortage(): Shortage {
-    const { disk, data, memory, voters } = this.#options;
-    if (disk.isLow || memory.isExhausted || voters.fullServer !== undefined) {
+    const { disk, data, memory, voters, flow } = this.#options;
+    if (disk.isLow || flow?.shortDisk || memory.isExhausted || voters.fullServer !== undefined) {
       return shortages.everything;
     }
     return data.isFull ? shortages.maxmemory : shortages.none;
@@ -91,6 +128,8 @@ export class Capacity {
     if (refusal !== undefined && needsSpace(findSubcommand(command, args) ?? command)) {
       return refusal;
     }
+    const ofAny = refusal && this.refusalOfAnyWrite(concernsAllKeys(command));
+    if (ofAny !== undefined) return ofAny;
     // It would be answered when it is committed, and could not delete these keys.
     if (concernsAllKeys(command) && handingOver?.() === 'long') return handingOverReply;
     if (command.lengthAfter === undefined) return undefined;

@@ -2,46 +2,61 @@
 // the leader of it, so it is known before there is a node. `capacity-watch.ts` has the capacity of
 // the group.
 
-import { join } from 'node:path';
-import { type MemoryUse, nodeTimers } from '../../../raft/internal.js';
+import fs from 'node:fs';
+import { type MemoryUse, nodeClock } from '../../../raft/internal.js';
 import type { SqliteStateMachine } from '../../../sqlite-sm/internal.js';
-import { DiskWatch, freeBytes, machineFiles } from '../../disk/index.js';
 import type { ServerOptions } from '../../options/index.js';
+import type { DiskAccount } from '../disk/account.js';
+import { type ClaimRow, claimTable } from '../disk/claim-table.js';
+import { DiskKeeper, type DiskKeeperOptions, type KeptParts } from '../disk/disk-keeper.js';
+import { measurerOf } from '../disk/measure.js';
 import { type GroupLimit, groupLimitOf, packGroupLimit } from '../expiry/group-limit.js';
-import { countingHistoryAsFree, freeBytesForHistory } from '../history/disk-space.js';
-import type { ReplicaHistory } from '../history/replica-history.js';
 import type { Logger } from '../recovery/replica-state.js';
 import { memoryBudget } from './thread-memory.js';
 
-export interface OwnCapacityOptions {
+export interface OwnCapacityOptions
+  extends Pick<DiskKeeperOptions, 'history' | 'journal' | 'store'> {
   /** The replica's. */
   readonly directory: string;
   /** Read for each use, because CONFIG SET changes them. */
   readonly settings: Readonly<Pick<ServerOptions, 'maxmemoryPolicy' | 'minFreeDisk'>>;
-  readonly machine: Pick<SqliteStateMachine, 'dataBytes' | 'neededBytes'>;
-  readonly history: Pick<ReplicaHistory, 'onDiskChecked'>;
+  readonly machine: DiskKeeperOptions['machine'] & Pick<SqliteStateMachine, 'neededBytes'>;
   readonly log: Logger;
 }
 
+/** The warning about a small disk is repeated only after the disk was this much above the need. */
+const warningMargin = 1.1;
+
 export class OwnCapacity {
-  readonly disk: DiskWatch;
+  readonly keeper: DiskKeeper;
+  readonly disk: DiskAccount;
   readonly #options: OwnCapacityOptions;
+  #row: ClaimRow | undefined;
+  #hasWarned = false;
 
   constructor(options: OwnCapacityOptions) {
     this.#options = options;
     const { directory, settings, log } = options;
-    this.disk = new DiskWatch({
-      path: directory,
+    this.keeper = new DiskKeeper({
+      ...options,
+      measure: measurerOf(directory, (err) => log.warn({ err }, 'cannot read the free disk space')),
+      row: { exchange: (own) => this.#row!.exchange(own) },
       minFreeBytes: () => settings.minFreeDisk,
-      freeBytes: countingHistoryAsFree(
-        freeBytes,
-        () => freeBytesForHistory(settings.minFreeDisk, this.serverDataBytes),
-        (isShort) => options.history.onDiskChecked(isShort),
-      ),
-      timers: nodeTimers,
-      onChange: (isLow, bytes) => this.#onDiskChange(isLow, bytes),
-      onFailed: (error) => log.warn({ err: error }, 'cannot read the free disk space'),
+      clock: nodeClock,
+      onLowChange: (isLow) => this.#onLowChange(isLow),
     });
+    this.disk = this.keeper.account;
+  }
+
+  start(parts: KeptParts): void {
+    this.#row = claimTable.join(fs.statSync(this.#options.directory).dev);
+    this.keeper.start(parts);
+  }
+
+  stop(): void {
+    this.keeper.stop();
+    this.#row?.leave();
+    this.#row = undefined;
   }
 
   /** The facts about this server's memory that the leader of the group has to know. */
@@ -60,27 +75,29 @@ export class OwnCapacity {
 
   /** Why the disk has no space for a snapshot, as the end of a sentence; undefined when it has. */
   get whyNoSnapshot(): string | undefined {
-    return this.disk.whyNoSpaceFor(this.liveBytes);
-  }
-
-  /** Free disk space above `min-free-disk`; 0 when it is unknown. */
-  get spareDiskBytes(): number {
-    return Math.max(0, (this.disk.freeBytes ?? 0) - this.#options.settings.minFreeDisk);
-  }
-
-  /** The size of the data of all groups of this server, at least that of this `live.db`. */
-  get serverDataBytes(): number {
-    return Math.max(memoryBudget.dataBytes, this.liveBytes);
+    return this.disk.whyNoRoomFor(this.liveBytes);
   }
 
   /** The size of `live.db`, and about that of the next snapshot. */
   get liveBytes(): number {
-    return machineFiles.stat(join(this.#options.directory, 'live.db'))?.byteLength ?? 0;
+    return this.disk.balance?.reading.liveBytes ?? 0;
   }
 
-  #onDiskChange(isLow: boolean, bytes: number): void {
+  /** Warns when the disk has become smaller than docs/sizing.md asks for the data. */
+  checkSize(): void {
+    const { limits, neededBytes } = this.disk;
+    if (limits === undefined) return;
+    const usableBytes = Math.round(limits.capacityBytes);
+    if (usableBytes > warningMargin * neededBytes) this.#hasWarned = false;
+    if (usableBytes >= neededBytes || this.#hasWarned) return;
+    this.#hasWarned = true;
+    const text = 'the disk is too small for the data: docs/sizing.md says how much it needs';
+    this.#options.log.warn({ usableBytes, neededBytes }, text);
+  }
+
+  #onLowChange(isLow: boolean): void {
     const { log, settings } = this.#options;
-    const figures = { freeBytes: bytes, minFreeDisk: settings.minFreeDisk };
+    const figures = { freeBytes: this.disk.freeBytes, minFreeDisk: settings.minFreeDisk };
     if (isLow) log.warn(figures, 'the disk is nearly full: writes that need space are refused');
     else log.info(figures, 'the disk has free space again: writes are accepted');
   }

@@ -4,6 +4,7 @@
 // after a power loss. Long values fill the log quickly and are applied quickly, so with them it
 // saves little. Nor does it save much after a few changes to a large state. Snapshots that are
 // requested are never postponed, and a limit that the operator has chosen is followed exactly.
+// The disk account takes a snapshot regardless when the log needs room (disk/log-pace.ts).
 
 import { type Clock, defaultRaftOptions } from '../../../raft/internal.js';
 import { longShareFree, type WriteBackSchedule } from '../../../sqlite-sm/internal.js';
@@ -16,14 +17,6 @@ const restoredBytesMax = 3 * 1024 ** 3;
 const staggerShare = 0.25;
 /** From this share of the limits on, the next write-back serves the snapshot as well. */
 const dueSoonShare = 0.6;
-/**
- * Free space must be this many times the size of data and log, in addition to `min-free-disk`. A
- * snapshot and the log that grows meanwhile need 1.5 times the data, and other groups on the disk
- * may need theirs at the same moment.
- */
-const freeSpaceFactor = 4;
-/** The same during a bulk load, for the data alone: a snapshot would be as large as the log. */
-const bulkFreeSpaceFactor = 2;
 /** A start or a bulk load counts as over after this long. */
 const settleMs = 10_000;
 const hourMs = 3_600_000;
@@ -36,7 +29,7 @@ const ageMsMax = 24 * hourMs;
 export interface PostponementOptions {
   readonly settings: Pick<ServerOptions, 'snapshotMinLogSize' | 'snapshotPeriodSeconds'>;
   readonly machine: { readonly dataBytes: number; readonly writeBacks: WriteBackSchedule };
-  readonly capacity: Pick<OwnCapacity, 'liveBytes' | 'serverDataBytes' | 'spareDiskBytes'>;
+  readonly capacity: Pick<OwnCapacity, 'liveBytes'>;
   readonly clock: Pick<Clock, 'monotonicMs'>;
   /** Whether the replica has not yet applied the log that it started with. */
   readonly isRecovering: () => boolean;
@@ -58,10 +51,8 @@ export class SnapshotPostponement {
     const { settings, capacity, machine } = this.#options;
     const { snapshotMinLogSize } = settings;
     if (snapshotMinLogSize !== defaultRaftOptions.snapshotMinLogSize) return false;
-    const { spareDiskBytes, serverDataBytes, liveBytes } = capacity;
-    if (spareDiskBytes < bulkFreeSpaceFactor * serverDataBytes) return false;
+    const { liveBytes } = capacity;
     if (this.#isBulkLoad(logBytes, newestBytes, liveBytes)) return true;
-    if (spareDiskBytes < freeSpaceFactor * (serverDataBytes + logBytes)) return false;
     if (this.#isStarting()) return true;
     const { writeBacks } = machine;
     const replayCost = logBytes - longShareFree * writeBacks.longBytesSinceSnapshot;

@@ -1,6 +1,5 @@
 // The history of a running replica: how long it is kept, and how clients read it under a lease.
 
-import fs from 'node:fs';
 import { basename, join } from 'node:path';
 import {
   type AcquiredHistory,
@@ -9,6 +8,8 @@ import {
   nodeChance,
   nodeClock,
   nodeFiles,
+  openSegmentFile,
+  plainNameOf,
   type ReplicaIdentity,
   type SnapshotManifest,
   type SnapshotStore,
@@ -24,7 +25,7 @@ import type { ReplicaEvents } from '../../cluster/index.js';
 import { resolveUnlessAddress, type ServerOptions } from '../../options/index.js';
 import { readLeftOut } from '../recovery/left-out.js';
 
-import { historyDirectory } from './disk-space.js';
+import { historyDirectory } from './directory.js';
 import { EventLog, type HistoryEvent } from './event-log.js';
 
 /** The reply to HOLT BACKUP HISTORY. */
@@ -46,6 +47,8 @@ export interface HistoryOffer {
     readonly name: string;
     readonly previousIndex: LogIndex;
     readonly byteLength: number;
+    /** A smaller file with the same contents. Readers of earlier releases do not know it. */
+    readonly packed?: { readonly name: string; readonly byteLength: number };
   }[];
   readonly leftOut: readonly RecordPlace[];
   readonly events: readonly HistoryEvent[];
@@ -61,9 +64,7 @@ export interface ReplicaHistoryOptions {
   readonly store: SnapshotStore;
   readonly machine: Pick<SqliteStateMachine, 'appliedIndex' | 'applyVersion' | 'lastStamp'>;
   /** Read for each use, because CONFIG SET changes them. */
-  readonly settings: Readonly<
-    Pick<ServerOptions, 'archive' | 'historyWindow' | 'snapshotMinLogSize'>
-  >;
+  readonly settings: Readonly<Pick<ServerOptions, 'archive' | 'historyWindow'>>;
   readonly timers: Pick<Timers, 'after' | 'every'>;
   readonly log: Record<'info' | 'warn', (fields: object, text: string) => void>;
 }
@@ -86,7 +87,9 @@ export class ReplicaHistory {
   readonly #history: History;
   readonly #events: EventLog;
   readonly #leases = new Map<string, Lease>();
-  #isDiskShort = false;
+  /** As the disk account has last said. It includes the log. */
+  #bytesMax = Number.POSITIVE_INFINITY;
+  #wasCutShort = false;
   /** Set while the replica runs. */
   #cancelTrims: (() => void) | undefined;
 
@@ -99,15 +102,15 @@ export class ReplicaHistory {
       directory,
       files: nodeFiles,
       clock: nodeClock,
-      windowMs: () => (this.#isDiskShort ? 0 : settings.historyWindow * 1000),
-      snapshotMinLogSize: settings.snapshotMinLogSize,
+      windowMs: () => settings.historyWindow * 1000,
+      bytesMax: () => this.#bytesMax,
       onWarning: (text) => log.warn({}, text),
     });
     this.#events = new EventLog(directory, (err) => log.warn({ err }, 'cannot save events.json'));
   }
 
   start(): void {
-    this.#cancelTrims = this.#options.timers.every(trimMs, () => this.#history.trim());
+    this.#cancelTrims = this.#options.timers.every(trimMs, () => this.#trim());
   }
 
   stop(): Promise<void> {
@@ -135,25 +138,37 @@ export class ReplicaHistory {
     return { group: this.#options.identity.group, start: this.earliest, events };
   }
 
-  get isDiskShort(): boolean {
-    return this.#isDiskShort;
+  /** It does not reach back by `history-window`, because the disk has no room for that. */
+  get isCutShort(): boolean {
+    return this.#history.isCutShort;
   }
 
-  onDiskChecked(isShort: boolean): void {
-    const { log, settings } = this.#options;
-    if (isShort && !this.#isDiskShort && settings.historyWindow > 0) {
-      log.info({}, 'no history is kept until the disk has more free space');
-    }
-    this.#isDiskShort = isShort;
-    if (!isShort || this.#cancelTrims === undefined) return;
-    // Segments beyond the usual number of spares must not take the space of the next snapshot.
-    this.#options.journal.keepSpares(0);
-    const bytes = this.byteLength;
+  /** The history and the log together may take this much. */
+  limitTo(bytes: number): void {
+    const { journal, log } = this.#options;
+    this.#bytesMax = bytes;
     // A lease of files that Raft still needs takes no space.
-    if (bytes === 0) return;
-    log.warn({ bytes }, 'deleting the history, because the disk is short of space');
+    const isTooLarge = (): boolean => this.byteLength > Math.max(0, bytes - journal.byteLength);
+    if (this.#cancelTrims === undefined || !isTooLarge()) return;
+    this.#trim();
+    if (this.#leases.size === 0 || !isTooLarge()) return;
+    log.warn(
+      { bytes: this.byteLength },
+      'deleting history that is being read: the disk needs its space',
+    );
     this.#endLeases();
+    this.#trim();
+  }
+
+  #trim(): void {
     this.#history.trim();
+    const { isCutShort } = this.#history;
+    if (isCutShort === this.#wasCutShort) return;
+    this.#wasCutShort = isCutShort;
+    const { log } = this.#options;
+    if (isCutShort)
+      log.warn({}, 'the history is shorter than history-window: the disk has no room');
+    else log.info({}, 'the history is no longer limited by the disk');
   }
 
   /** `position`: of the record in the entry that is being applied. */
@@ -181,9 +196,12 @@ export class ReplicaHistory {
       snapshots: files.snapshots
         .map(({ manifest }) => manifest)
         .filter(({ index }) => index <= machine.appliedIndex),
-      segments: files.segments.map(({ path, previousIndex, byteLength }) => {
-        return { name: basename(path), previousIndex, byteLength };
-      }),
+      segments: files.segments.map(({ path, previousIndex, byteLength, packedBytes }) => ({
+        name: plainNameOf(path),
+        previousIndex,
+        byteLength,
+        ...(packedBytes && { packed: { name: basename(path), byteLength: packedBytes } }),
+      })),
       leftOut: readLeftOut(nodeFiles, directory),
       events: this.#events.all,
       archive: settings.archive ? resolveUnlessAddress('.', settings.archive) : undefined,
@@ -216,13 +234,15 @@ export class ReplicaHistory {
       Math.max(0, Math.min(pieceBytes, file.byteLength - offset)),
     );
     // Opened in this turn, because the file may be renamed in the next.
-    const descriptor = fs.openSync(file.path, 'r');
+    const handle = file.isUnpacked
+      ? openSegmentFile(nodeFiles, file.path)
+      : nodeFiles.open(file.path, 'read');
     return new Promise((resolve, reject) =>
-      fs.read(descriptor, piece, 0, piece.length, offset, (error, byteLength) =>
-        fs.close(descriptor, () =>
-          error ? reject(error) : resolve(piece.subarray(0, byteLength)),
-        ),
-      ),
+      handle.read(piece, offset, (error) => {
+        handle.closeSync();
+        if (error === undefined) resolve(piece);
+        else reject(error);
+      }),
     );
   }
 
@@ -235,9 +255,12 @@ export class ReplicaHistory {
 function fileNamed(
   { segments, snapshots, pathOf }: AcquiredHistory,
   name: string,
-): { readonly path: string; readonly byteLength: number } | undefined {
-  const segment = segments.find(({ path }) => basename(path) === name);
-  if (segment !== undefined) return { ...segment, path: pathOf(segment) };
+): { readonly path: string; readonly byteLength: number; readonly isUnpacked?: true } | undefined {
+  for (const segment of segments) {
+    const { path, byteLength, packedBytes = byteLength } = segment;
+    if (basename(path) === name) return { path: pathOf(segment), byteLength: packedBytes };
+    if (plainNameOf(path) === name) return { path: pathOf(segment), byteLength, isUnpacked: true };
+  }
   for (const snapshot of snapshots) {
     const { snapshotId, files } = snapshot.manifest;
     const file = files.find((each) => `${snapshotId}/${each.name}` === name);

@@ -13,7 +13,6 @@ import {
   nodeFiles,
   nodeTimers,
   openStorageInBackground,
-  type ReplicaIdentity,
   type Snapshot,
   SnapshotStore,
   snapshotBytes,
@@ -35,6 +34,7 @@ import { memoryBudget } from '../capacity/thread-memory.js';
 import { guardedTimers } from '../guarded-timers.js';
 import { ReplicaListener } from '../replica-listener.js';
 import { keepPreviousDatabase, removePreviousDatabase } from './previous-database.js';
+import { makeRoomToRestore } from './promotion.js';
 import { restoreProgress } from './restore-progress.js';
 import {
   checkFirstSnapshot,
@@ -44,6 +44,7 @@ import {
   type StoredParts,
 } from './start-checks.js';
 import { StartProgress } from './start-progress.js';
+import { makeRoomForSnapshot, roomOptions, type StartRoomOptions } from './start-room.js';
 import { UsableSnapshots } from './usable-snapshots.js';
 
 export type { Logger } from 'pino';
@@ -59,14 +60,10 @@ export interface ReplicaState extends StoredParts {
   readonly awaitedIndex: number | undefined;
 }
 
-export interface ReplicaStateOptions {
-  readonly directory: string;
-  readonly identity: ReplicaIdentity;
+export interface ReplicaStateOptions extends StartRoomOptions {
   readonly voteFile: FileIdentity;
   readonly members: KnownMembers;
   readonly maxSegmentFileSize: number;
-  /** Changes with every start of the operating system. */
-  readonly bootId: string;
   readonly counts: KeyspaceCounts;
   readonly log: Logger;
   /** The replica cannot continue. */
@@ -105,6 +102,7 @@ async function openFiles(
     const parts = { storage, snapshots, usable, listener: new ReplicaListener() };
     checkMembers(parts, options.members);
     await checkFirstSnapshot(snapshotsPath, parts, progress);
+    await makeRoomForSnapshot(options, parts, progress);
     const machine = await openOrRebuild(options, parts, progress);
     const isBehind = machine.appliedIndex < storage.journal.baseIndex;
     const { newest } = snapshots;
@@ -157,6 +155,7 @@ async function openOrRebuild(
   const source = await findReplacement(parts, progress);
   if (source === 'leader') keepPreviousDatabase(directory);
   else await removePreviousDatabase(directory);
+  if (typeof source !== 'string') await makeRoomToRestore(source, roomOptions(options, parts));
   progress.report('rebuilding live.db');
   return openMachine(options, parts, () =>
     typeof source === 'string' ? undefined : pathToRestore(source, parts, log),
@@ -174,6 +173,7 @@ async function openMachine(
     replicaId: identity.replicaId,
     files: machineFiles,
     cacheBytes: memoryShares.pageCacheBytes,
+    warmedBytesMax: memoryShares.warmedFileBytes,
     restoreFrom,
     onRestoreProgress: restoreProgress((fields) => log.info(fields, 'restoring a snapshot')),
   };

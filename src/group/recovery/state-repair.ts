@@ -3,7 +3,8 @@
 //
 //   damage found ─▶ marker removed ─▶ this replica restarts ─▶ live.db from a snapshot and the log
 //
-// The process and its other replicas keep running. `replica-state.ts` chooses the snapshot.
+// The process and its other replicas keep running. `replica-state.ts` chooses the snapshot. A
+// replica that has run out of disk space restarts in the same way, but keeps its live.db.
 
 import type { RaftNode } from '../../../raft/internal.js';
 import {
@@ -13,6 +14,7 @@ import {
   type SqliteStateMachine,
 } from '../../../sqlite-sm/internal.js';
 import { checkInThread, machineFiles } from '../../disk/index.js';
+import { isOutOfSpace, noRoomForSnapshot } from '../disk/no-space.js';
 import type { Logger } from './replica-state.js';
 import type { UsableSnapshots } from './usable-snapshots.js';
 
@@ -32,15 +34,18 @@ interface RepairedParts {
   readonly usable: UsableSnapshots;
 }
 
-/** Stands between the replica and its server, and passes on all failures other than damage. */
+/** Stands between the replica and its server, and passes on all failures other than these. */
 export class StateRepair implements FailureEvents {
   readonly #directory: string;
   readonly #log: Logger;
   readonly #server: FailureEvents;
+  readonly #waitsForSpace: boolean;
   #parts: RepairedParts | undefined;
   #isRestarting = false;
 
-  constructor(directory: string, log: Logger, server: FailureEvents) {
+  /** `waitsForSpace`: false if a full disk is to end the process. */
+  constructor(directory: string, log: Logger, server: FailureEvents, waitsForSpace = false) {
+    this.#waitsForSpace = waitsForSpace;
     this.#directory = directory;
     this.#log = log;
     this.#server = server;
@@ -56,6 +61,13 @@ export class StateRepair implements FailureEvents {
 
   onFailed(error: Error): void {
     if (!this.#takes(error)) this.#server.onFailed(error);
+  }
+
+  /** Only a start can turn live.db into a snapshot (`promotion.ts`). */
+  restartForSnapshot(): void {
+    if (this.#isRestarting) return;
+    this.#isRestarting = true;
+    this.#server.onFailed(new Error(noRoomForSnapshot));
   }
 
   /** Checks a snapshot that was just written. With an error it must not be published. */
@@ -85,7 +97,9 @@ export class StateRepair implements FailureEvents {
   }
 
   #takes(error: Error): boolean {
-    const isOurs = isDamage(error) || (this.#isRestarting && error instanceof FatalMachineError);
+    const isLater = this.#isRestarting && error instanceof FatalMachineError;
+    const isOurs =
+      isDamage(error) || isLater || (this.#waitsForSpace && isOutOfSpace(error, this.#directory));
     if (!isOurs || this.#parts === undefined) return false;
     this.#restart(error);
     this.#parts.machine.fail(error);
@@ -96,6 +110,7 @@ export class StateRepair implements FailureEvents {
   #restart(error: Error): void {
     if (this.#isRestarting) return;
     this.#isRestarting = true;
+    if (isOutOfSpace(error, this.#directory)) return this.#server.onFailed(error);
     this.#log.error({ reason: error.message }, 'live.db is damaged: the replica rebuilds it');
     distrustDatabase({ directory: this.#directory, files: machineFiles });
     this.#parts!.usable.onDatabaseDamaged();

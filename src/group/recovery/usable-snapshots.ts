@@ -60,6 +60,11 @@ export class UsableSnapshots {
     return this.#intact;
   }
 
+  /** A snapshot that was checked as it was made, and is newer than all others. */
+  onMade(snapshot: Snapshot): void {
+    this.#intact = snapshot;
+  }
+
   /** Whether the log has the last entry of the snapshot, or begins right after it. */
   isInLog({ manifest }: Snapshot): boolean {
     return this.#journal.termAt(manifest.index) === manifest.term;

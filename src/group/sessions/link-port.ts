@@ -49,6 +49,8 @@ export class LinkPort {
   /** The term in which the links were opened. */
   #term = 0;
 
+  #turnCount = 0;
+
   constructor(options: LinkPortOptions) {
     this.#options = options;
   }
@@ -111,6 +113,14 @@ export class LinkPort {
   /** The group can take commands again. */
   onSpace(): void {
     for (const link of this.#links) link.takeWaiting();
+  }
+
+  /** The same, when there may be room only for the first link: the next time, another is first. */
+  onTheirTurn(): void {
+    const waiting = [...this.#links].filter((link) => link.hasWaiting);
+    this.#turnCount += 1;
+    for (const at of waiting.keys())
+      waiting[(at + this.#turnCount) % waiting.length]!.takeWaiting();
   }
 
   limitWrites(limit: WriteLimit | undefined): void {

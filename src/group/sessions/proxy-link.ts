@@ -114,6 +114,14 @@ const tooLongReply = errorReply(
 /** Bytes of a large frame between two signs of life. */
 const signOfLifeBytes = 256 * 1024;
 
+/** A confirmation stays in its place, because it concerns the commands in front of it. */
+const readKinds: ReadonlySet<number> = new Set([
+  frameKind.read,
+  frameKind.versions,
+  frameKind.statistics,
+  frameKind.moment,
+]);
+
 const executedTransaction: Executed = { name: 'exec', flags: ['skip_slowlog'] };
 
 export class ProxyLink implements ReplyTarget {
@@ -157,6 +165,9 @@ export class ProxyLink implements ReplyTarget {
   readonly #sentBack = new Map<number, number>();
   /** Commands that have to wait, the first one for capacity or for slots. */
   #waiting: Frame[] = [];
+  /** The first so many of them were passed by reads, so their numbers are checked already. */
+  #passedCount = 0;
+  #isTakingPassed = false;
   #wantsWriteLimits = false;
   #isClosed = false;
 
@@ -185,6 +196,10 @@ export class ProxyLink implements ReplyTarget {
 
   get isClosed(): boolean {
     return this.#isClosed;
+  }
+
+  get hasWaiting(): boolean {
+    return this.#waiting.length > 0;
   }
 
   // ---------------------------------------------------------------------------- life
@@ -223,6 +238,7 @@ export class ProxyLink implements ReplyTarget {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#waiting = [];
+    this.#passedCount = 0;
     this.flow.drop();
     this.#output.drop();
     this.#waits.clear();
@@ -336,8 +352,9 @@ export class ProxyLink implements ReplyTarget {
       case frameKind.moment:
       case frameKind.crossGroup:
       case frameKind.twoPhase:
-        if (this.#waiting.length > 0 || !this.#take(frame)) this.#waiting.push(frame);
-        return;
+        if (this.#waiting.length === 0 && this.#take(frame)) return;
+        this.#waiting.push(frame);
+        return this.#letReadsPass();
       default:
         throw new FrameError(`a proxy sends a frame of kind ${frame.kind}`);
     }
@@ -402,9 +419,38 @@ export class ProxyLink implements ReplyTarget {
     if (this.#waiting.length === 0) return;
     this.#hear(() => {
       let at = 0;
-      while (at < this.#waiting.length && this.#take(this.#waiting[at]!)) at += 1;
-      this.#waiting = this.#waiting.slice(at);
+      for (; at < this.#waiting.length; at += 1) {
+        this.#isTakingPassed = at < this.#passedCount;
+        const isTaken = this.#take(this.#waiting[at]!);
+        this.#isTakingPassed = false;
+        if (!isTaken) break;
+      }
+      if (at > 0) this.#waiting = this.#waiting.slice(at);
+      this.#passedCount = Math.max(0, this.#passedCount - at);
+      this.#letReadsPass();
     });
+  }
+
+  /**
+   * Reads overtake writes that wait for the write gate, which may take seconds. That is safe
+   * because a proxy sends a read that has to follow a write of the same client as a logged command.
+   * Reads keep their order among each other.
+   */
+  #letReadsPass(): void {
+    const { admission, log } = this.#owner;
+    if (this.#passedCount === this.#waiting.length || !admission.isThrottling) return;
+    if (!log.isServing || admission.delayOf(false, true) !== undefined) return;
+    for (const frame of this.#waiting.splice(this.#passedCount)) {
+      if (this.#isClosed) return;
+      if (readKinds.has(frame.kind)) {
+        const isTaken = this.#take(frame);
+        assert(isTaken, 'A read waits although nothing delays reads');
+        continue;
+      }
+      if (frame.kind !== frameKind.confirm) this.#checkNumber(frame);
+      this.#waiting.push(frame);
+    }
+    this.#passedCount = this.#waiting.length;
   }
 
   /** Returns false when the command has to wait, and all others behind it. */
@@ -442,7 +488,11 @@ export class ProxyLink implements ReplyTarget {
     return true;
   }
 
-  #takeNumber({ kind, number }: Frame): void {
+  #takeNumber(frame: Frame): void {
+    if (!this.#isTakingPassed) this.#checkNumber(frame);
+  }
+
+  #checkNumber({ kind, number }: Frame): void {
     const isNumbered = isAtMostOnce(kind);
     if (number <= Math.max(this.#lastNumber, isNumbered ? this.#lastTaken : 0)) {
       throw new FrameError(`number ${number} comes too late`);

@@ -15,6 +15,7 @@ export interface StatisticsSource {
   readonly machine: Pick<SqliteStateMachine, 'ownedSlots' | 'scriptCounts'>;
   readonly searchStatistics: () => SearchStatistics;
   readonly feedReports: () => readonly FeedReport[];
+  readonly writeFlow?: () => GroupStatistics['writes'];
   readonly log: { readonly appliedIndex: number };
   readonly snapshots: {
     readonly status: () => Pick<SnapshotStatus, 'isTaking' | 'newest' | 'lastError'>;
@@ -27,7 +28,7 @@ export interface StatisticsSource {
 
 /** `startsSnapshot`: for SAVE and BGSAVE at a base port. */
 export function stateStatistics(
-  { keyspace, machine, searchStatistics, feedReports, log, snapshots }: StatisticsSource,
+  { keyspace, machine, searchStatistics, feedReports, writeFlow, log, snapshots }: StatisticsSource,
   startsSnapshot: boolean,
 ): Required<Omit<GroupStatistics, 'activity'>> {
   const { appliedIndex } = log;
@@ -45,6 +46,7 @@ export function stateStatistics(
     scripts: machine.scriptCounts,
     search: searchStatistics(),
     feeds: sumOverFeeds(feedReports()),
+    writes: writeFlow?.(),
     snapshots: {
       isTaking,
       index: newest?.manifest.index ?? 0,

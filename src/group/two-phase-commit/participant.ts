@@ -61,7 +61,7 @@ export interface ParticipantOptions {
   /** As in `LinkGroup`. */
   readonly ownerOf: (slot: number) => number | undefined;
   readonly versions: CommandVersions;
-  readonly capacity: Pick<Capacity, 'refusal' | 'shortage'>;
+  readonly capacity: Pick<Capacity, 'holdsBatches' | 'refusal' | 'shortage'>;
   readonly cluster: Pick<ClusterView, 'wasRemoved'>;
   /** Resumes the commands that waited for locked slots. */
   readonly onFree: () => void;
@@ -180,7 +180,8 @@ export class Participant {
     const shortage = isGrowing ? capacity.refusal : undefined;
     // The dry run checks other writes, but that of a fetched part only reads.
     const reply = shortage ?? machine.feeds.refusalOfKeys(keysAt(part, written));
-    const refusal: PartOutcome | undefined = !isFree ? later : reply && { kind: 'refused', reply };
+    const mustWait = !isFree || (isGrowing && reply === undefined && capacity.holdsBatches());
+    const refusal: PartOutcome | undefined = mustWait ? later : reply && { kind: 'refused', reply };
     return { slots, refusal, version };
   }
 

@@ -17,7 +17,7 @@ import { encodedCommand } from '../records.js';
 export const statisticsRequest = encodedCommand(readKind, 0, [Buffer.from('dbsize')]);
 
 export function packStatistics(statistics: Required<GroupStatistics>): Reply {
-  const { databases, slots, scripts, snapshots, search, feeds, activity } = statistics;
+  const { databases, slots, scripts, snapshots, search, feeds, writes, activity } = statistics;
   const { keyspace, commands, slow } = activity;
   const { isTaking, index, savedMs, appliedIndex, error, changes, historyStart } = snapshots;
   const history = historyStart === undefined ? [] : [historyStart.index, historyStart.stamp];
@@ -45,6 +45,7 @@ export function packStatistics(statistics: Required<GroupStatistics>): Reply {
     databases.map(({ volatileHashes = 0 }) => volatileHashes),
     searchStatisticNames.map((name) => search[name]),
     feedStatisticNames.map((name) => feeds[name]),
+    writes === undefined ? null : Buffer.from(JSON.stringify(writes)),
   ];
 }
 
@@ -76,6 +77,7 @@ export function unpackStatistics(reply: Reply): GroupStatistics {
   const hashes = fields.shift() as number[] | undefined;
   const search = unpackNumbers(searchStatisticNames, fields.shift());
   const feeds = unpackNumbers(feedStatisticNames, fields.shift());
+  const writes = fields.shift();
   const activity = commands && {
     keyspace,
     commands: commands.map(([name, microseconds, histogram]) => ({
@@ -93,6 +95,7 @@ export function unpackStatistics(reply: Reply): GroupStatistics {
     ...(snapshots && { snapshots }),
     ...(search && { search }),
     ...(feeds && { feeds }),
+    ...(Buffer.isBuffer(writes) && { writes: JSON.parse(String(writes)) }),
     ...(activity && { activity }),
   };
 }

@@ -11,6 +11,10 @@ function wholeSeconds(milliseconds: number | undefined): number {
   return milliseconds === undefined ? -1 : Math.floor(milliseconds / 1000);
 }
 
+function rounded(bytes: number | undefined): number | undefined {
+  return bytes === undefined ? undefined : Math.max(0, Math.round(bytes));
+}
+
 export const persistenceSection: MetricSection = {
   title: 'Persistence',
   metrics: [
@@ -84,8 +88,34 @@ export const persistenceSection: MetricSection = {
     },
     {
       name: 'disk_low',
-      meaning: '1 while writes that need space are refused because of `min-free-disk`',
+      meaning:
+        '1 while the data does not fit on the disk, so that writes that need space are refused',
       read: ({ replica }) => (replica?.disk.isLow ? 1 : 0),
+    },
+    {
+      name: 'disk_usable_bytes',
+      meaning: "Free space, together with what the server's databases, snapshots and logs take",
+      read: ({ replica }) => rounded(replica?.disk.balance?.capacityBytes),
+    },
+    {
+      name: 'disk_needed_bytes',
+      meaning: "The least usable space for the server's data, by [the formula](sizing.md#the-disk)",
+      read: ({ replica }) => replica?.disk.neededBytes,
+    },
+    {
+      name: 'disk_log_allowance_bytes',
+      meaning: 'What the logs of the server may take, after the data and the next snapshots',
+      read: ({ replica }) => rounded(replica?.disk.balance?.allowanceBytes),
+    },
+    {
+      name: 'disk_log_room_bytes',
+      meaning: 'The part of that allowance that the logs do not use. The history borrows it',
+      read: ({ replica }) => rounded(replica?.disk.balance?.roomBytes),
+    },
+    {
+      name: 'history_cut_short',
+      meaning: '1 while the history is shorter than `history-window` for lack of disk space',
+      read: ({ replica }) => replica && Number(replica.history?.isCutShort ?? false),
     },
     {
       name: 'history_seconds',

@@ -5,6 +5,7 @@ import { nodeClock } from '../../../raft/internal.js';
 import type { FeedReport, SearchStatistics } from '../../../sqlite-sm/internal.js';
 import type { Standing } from '../../cluster/index.js';
 import type { ServerContext } from '../../frontend/index.js';
+import type { WriteFlowReport } from '../../link/index.js';
 import type { KeyUses } from '../../statistics/index.js';
 import type { Reading } from './families/family.js';
 import { metricFamilies } from './families/index.js';
@@ -51,6 +52,12 @@ export interface ReplicaDetails {
   readonly indexesWithFailures?: readonly { readonly db: number; readonly name: string }[];
   /** At the leader. Left out without change feeds. */
   readonly feeds?: readonly FeedReport[];
+  /** At the leader. */
+  readonly writes?: WriteFlowReport;
+  /**
+   * How far back its history reaches. Left out unless the disk has no room for the whole window.
+   */
+  readonly shortHistorySeconds?: number;
   readonly hasSnapshotFailed: boolean;
   /** At the leader, the other members. */
   readonly members: readonly MemberLag[];
@@ -109,6 +116,7 @@ function atOneMoment(context: ServerContext): ServerContext {
     clients: once(context.clients),
     search: once(context.search),
     feeds: once(context.feeds),
+    ...(context.writeFlow && { writeFlow: once(context.writeFlow) }),
     keyspace: (database) => (keyspaces[database] ??= keyspace(database)),
     ...(clusterCounts && {
       clusterCounts: once(clusterCounts),
@@ -143,7 +151,10 @@ function detailsOf(context: ServerContext, nowMs: number): PortDetails {
       .map(({ at, microseconds, args }) => ({ at, microseconds, words: args.map(String) })),
   };
   if (replica === undefined) return details;
-  const { progress } = replica;
+  const { progress, history } = replica;
+  const historyMs = history?.isCutShort
+    ? context.nowMs() - (history.earliest?.stamp ?? Infinity)
+    : 0;
   const search = context.search();
   const { role, term, snapshotTransfers } = replica.raft();
   const transfers = snapshotTransfers.flatMap(({ direction, peer, doneBytes, totalBytes }) => {
@@ -163,6 +174,7 @@ function detailsOf(context: ServerContext, nowMs: number): PortDetails {
       keys: progress.keyCount(),
       ...(search.indexCount > 0 && { search }),
       ...(role === 'leader' && leaderDetails(context)),
+      ...(history?.isCutShort && { shortHistorySeconds: Math.max(0, historyMs / 1000) }),
       hasSnapshotFailed: replica.snapshots.status().lastError !== undefined,
       members: membersOf(context),
     },
@@ -171,10 +183,11 @@ function detailsOf(context: ServerContext, nowMs: number): PortDetails {
 
 function leaderDetails(
   context: ServerContext,
-): Pick<ReplicaDetails, 'feeds' | 'indexesWithFailures'> {
+): Pick<ReplicaDetails, 'feeds' | 'indexesWithFailures' | 'writes'> {
   const feeds = context.feedReports?.() ?? [];
   const indexes = context.indexesWithFailures?.() ?? [];
   return {
+    ...(context.writeFlow && { writes: context.writeFlow() }),
     ...(feeds.length > 0 && { feeds }),
     ...(indexes.length > 0 && { indexesWithFailures: indexes.slice(0, indexesMax) }),
   };

@@ -17,6 +17,7 @@ import { cpuSection, modulesSection, serverSection } from './server.js';
 import { statsSection } from './stats.js';
 import { tlsSection } from './tls.js';
 import { twoPhaseSection } from './two-phase-commits.js';
+import { writesSection } from './writes.js';
 
 export const metricSections: readonly MetricSection[] = [
   serverSection,
@@ -36,6 +37,7 @@ export const metricSections: readonly MetricSection[] = [
   searchSection,
   feedsSection,
   twoPhaseSection,
+  writesSection,
   raftSection,
   sqliteSection,
 ];

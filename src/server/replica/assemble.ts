@@ -74,6 +74,10 @@ export interface Opened {
 /** Each thread loads its own copy of this module. */
 const sharedPace = new SharedPace(nodeTimers, isThreadSaturated);
 
+/** A replica restarts when a snapshot has found no room for so long, and its turn has come. */
+const stuckMs = 10_000;
+const stuckTurnsMs = 90_000;
+
 export type ReplicaParts = ReturnType<typeof withBackgroundWork>;
 
 export function assemble(opened: Opened): ReplicaParts {
@@ -122,11 +126,16 @@ function withState(parts: Opened) {
     timers: nodeTimers,
     onError: (err) => log.warn({ err }, 'cannot save the findings of the sharding check'),
   });
-  const ownCapacity = new OwnCapacity({ ...common, history });
+  const ownCapacity = new OwnCapacity({
+    ...common,
+    history,
+    journal: storage.journal,
+    store: parts.state.snapshots,
+  });
   const backlog = new ArchiveBacklog({
     journal: storage.journal,
     settings: settings.values,
-    isDiskShort: () => history.isDiskShort,
+    isDiskShort: () => ownCapacity.keeper.isTight,
   });
   return {
     ...parts,
@@ -273,10 +282,14 @@ function withRaft(parts: ReturnType<typeof withPort>) {
     events: observer,
     memoryUse: () => ownCapacity.memoryUse,
     whyNoRoom: () => ownCapacity.whyNoSnapshot,
+    space: ownCapacity.keeper,
     compactable: (index) => parts.backlog.compactable(index),
-    postponesSnapshot: (logBytes, newestBytes) => postponement.whenDueBySize(logBytes, newestBytes),
+    postponesSnapshot: (logBytes, newestBytes) =>
+      ownCapacity.keeper.isReservationLent || postponement.whenDueBySize(logBytes, newestBytes),
     postponesPeriodicSnapshot: (logBytes, ageMs) => postponement.whenDueByAge(logBytes, ageMs),
   });
+  machine.writeBacks.isDiskBusy = () => ownCapacity.keeper.isPastSoftLimit || node.isLogBehind;
+  machine.writeBacks.isLogAwaited = () => node.lacksLeadersEntries;
   repair.attach({ node, machine, usable });
   // The node has read their manifests. They must not be sent to followers.
   if (awaitedIndex === undefined) for (const each of usable.damaged) snapshots.disown(each);
@@ -305,11 +318,18 @@ function withAdmission(parts: ReturnType<typeof withRaft>) {
     settings: settings.values,
     node,
     machine,
-    snapshots,
+    journal: parts.storage.journal,
     topology,
     versions,
     handingOver: () => served.handingOver,
-    onSpace: () => gate.onSpace(),
+    onOpen: () => gate.onSpace(),
+    onKeyLimit: (limit) => gate.limitWrites(limit),
+    endOlderLeases: () => parts.leases.endFor(snapshots.superseded),
+    onStuck: (milliseconds) => {
+      // The replicas of a group take turns, so that it keeps its majority.
+      const turnMs = stuckTurnsMs * machine.writeBacks.position();
+      if (milliseconds >= stuckMs + turnMs) parts.repair.restartForSnapshot();
+    },
     log,
   });
   const { clusterId, group, replicaId, directory } = parts.config;
@@ -319,7 +339,7 @@ function withAdmission(parts: ReturnType<typeof withRaft>) {
     hasSpace: () => !ownCapacity.disk.isLow,
     onError: (error) => log.warn(`an index file is not used: ${String(error)}`),
   });
-  const gate = new ReplicaGate({
+  const gate: ReplicaGate = new ReplicaGate({
     node,
     machine,
     topology,
@@ -337,6 +357,7 @@ function withAdmission(parts: ReturnType<typeof withRaft>) {
     onWantsEvents: () => keyChanges.onUse(),
     historyStart: () => parts.history.earliest,
     keptEvents: () => keyChanges.kept,
+    onIndexingLimit: (limit) => capacityWatch.flow.gate.limitKeys('indexing', limit),
     search: {
       files: segments,
       linkThreads: linkThreads(parts.config.linkThreadCount),
@@ -392,7 +413,7 @@ function withBackgroundWork(parts: ReturnType<typeof withAdmission>) {
   });
   const feeds = new FeedDelivery({
     ...common,
-    onWriteLimit: (limit) => gate.limitWrites('feeds', limit),
+    onWriteLimit: (limit) => parts.capacityWatch.flow.gate.limitKeys('feeds', limit),
   });
   const housekeeping = new Housekeeping({
     machine,

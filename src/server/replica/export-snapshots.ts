@@ -3,13 +3,13 @@
 
 import type { RaftNode, Snapshot } from '../../../raft/internal.js';
 import type { SnapshotOffer } from '../../backups/index.js';
-import type { DiskWatch } from '../../disk/index.js';
 import type { KeptSnapshot, TakeSnapshot } from '../../export/index.js';
+import type { DiskAccount } from '../../group/index.js';
 
 export interface ExportingReplica {
   readonly node: Pick<RaftNode, 'snapshotStatus'>;
   readonly offer: SnapshotOffer;
-  readonly disk: Pick<DiskWatch, 'isLow'>;
+  readonly disk: Pick<DiskAccount, 'isLow'>;
 }
 
 export function snapshotsForExports(replica: ExportingReplica): TakeSnapshot {
@@ -28,7 +28,8 @@ function keep({ node, offer, disk }: ExportingReplica, snapshot: Snapshot): Kept
   return {
     directory: snapshot.path,
     renew() {
-      if (offer.leases.use(snapshotId) === undefined) return 'the replica has stopped';
+      if (offer.leases.use(snapshotId) === undefined)
+        return 'the replica has stopped, or its disk needs the space';
       // The newest one is kept anyway. An older one also keeps the log from being cut.
       const isInTheWay = node.snapshotStatus.newest?.manifest.snapshotId !== snapshotId;
       return disk.isLow && isInTheWay ? 'its disk is nearly full' : undefined;

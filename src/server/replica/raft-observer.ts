@@ -23,6 +23,7 @@ import {
   type Logger,
   logSnapshot,
   type MovingSlots,
+  type OwnCapacity,
   type ReplicaGate,
   type ReplicatedMachine,
   settleConfirmations,
@@ -48,6 +49,7 @@ export interface LogUsers {
   readonly node: RaftNode;
   readonly gate: ReplicaGate;
   readonly capacityWatch: CapacityWatch;
+  readonly ownCapacity: Pick<OwnCapacity, 'keeper'>;
   readonly slots: MovingSlots;
   readonly twoPhase: Pick<TwoPhaseCommit, 'onLeadershipChange'>;
   readonly feeds: Pick<FeedDelivery, 'onApplied' | 'onLeadershipChange'>;
@@ -137,7 +139,10 @@ export class RaftObserver implements RaftNodeEvents {
   onSnapshot(event: SnapshotEvent): void {
     const { log, measurements } = this.#options;
     logSnapshot(log, event);
-    if (event.kind === 'taken') measurements.raft.snapshotsTaken += 1;
+    if (event.kind === 'taken') {
+      measurements.raft.snapshotsTaken += 1;
+      this.#users!.ownCapacity.keeper.onSnapshotTaken(event.byteLength, event.milliseconds);
+    }
     if (event.kind === 'failed') measurements.raft.snapshotsFailed += 1;
   }
 

@@ -28,6 +28,7 @@ export function replicaContext(parts: ReplicaParts): ServerContext {
     indexesWithFailures: () => gate.search.indexesWithFailures,
     feeds: () => sumOverFeeds(feedReports()),
     feedReports,
+    writeFlow: () => parts.capacityWatch.flow.report,
     sleep: (milliseconds) => {
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, milliseconds);
     },

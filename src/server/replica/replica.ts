@@ -59,7 +59,6 @@ const handOverPollMs = 5;
 const slotCheckMs = 1000;
 const versionCheckMs = 1000;
 const failureCheckMs = 1000;
-const backlogCheckMs = 1000;
 
 const differenceSentence =
   'THE REPLICAS OF THIS GROUP DO NOT HAVE THE SAME DATA: docs/operations.md says what to do. ' +
@@ -120,7 +119,6 @@ export class Replica {
       () => this.#parts.keyComparison.stop(),
       nodeTimers.every(slotCheckMs, () => this.#checkSlots()),
       nodeTimers.every(versionCheckMs, () => this.#checkVersion()),
-      ...(config.options.archive ? [guarded.every(backlogCheckMs, () => node.compactLog())] : []),
     ];
     const { clientPort, busPort, replicaId } = config.self;
     const { lastIndex, term } = node.status();
@@ -427,7 +425,7 @@ export class Replica {
     const { logLevel, minFreeDisk, notifyKeyspaceEvents } = change;
     frontend.onSettings(change);
     if (logLevel !== undefined) log.level = logLevel;
-    if (minFreeDisk !== undefined) ownCapacity.disk.look();
+    if (minFreeDisk !== undefined) ownCapacity.keeper.measure();
     if (notifyKeyspaceEvents !== undefined) keyChanges.onUse();
     this.#measureUses();
   }

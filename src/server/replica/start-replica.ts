@@ -16,7 +16,6 @@ import { exportTopic } from '../../export/index.js';
 import { checkPort } from '../../frontend/index.js';
 import {
   bufferPool,
-  dropHistoryIfDiskIsLow,
   type Logger,
   openReplicaState,
   StateRepair,
@@ -35,7 +34,7 @@ export async function startReplica(
   log: Logger,
   server: ReplicaEvents,
 ): Promise<Replica> {
-  const repair = new StateRepair(config.directory, log, server);
+  const repair = new StateRepair(config.directory, log, server, config.options.minFreeDisk > 0);
   const placed = config.map.groups.find(({ group }) => group === config.group)?.replicas ?? [];
   // The map changes while the replica runs.
   let mapOf = () => config.map;
@@ -64,9 +63,6 @@ export async function startReplica(
       publish: (change) => events.onSettings(change),
     });
     const measurements = new Measurements(settings.values, nodeClock);
-    await dropHistoryIfDiskIsLow(config.directory, config.options.minFreeDisk).catch((err) =>
-      log.warn({ err }, 'cannot delete the history'),
-    );
     if (config.options.snapshotReflinks === 'yes') startDiskThread().useReflinks();
     const state = await openReplicaState({
       directory: config.directory,
@@ -74,6 +70,7 @@ export async function startReplica(
       voteFile: config.voteFile,
       members: { initial: config.membership, present: placed.map(({ replicaId }) => replicaId) },
       maxSegmentFileSize: config.raft.maxSegmentFileSize,
+      minFreeBytes: config.options.minFreeDisk,
       bootId: config.bootId,
       counts: measurements.statistics.keyspace,
       log,

@@ -10,7 +10,7 @@ import {
   makeCertificates,
   type ProcessFacts,
 } from '../../frontend/index.js';
-import { memoryBudget } from '../../group/index.js';
+import { claimTable, memoryBudget } from '../../group/index.js';
 import { workerExchange } from '../../pubsub/index.js';
 import type { Calls, SharedState } from '../../threads/index.js';
 import { busNetwork, introductions } from '../bus-network.js';
@@ -24,7 +24,7 @@ import { useServices } from './services.js';
 import { WorkerReplicas } from './worker-replicas.js';
 
 export function hostReplicas(
-  { thread, identity, facts, budget, nameCount }: WorkerData,
+  { thread, identity, facts, budget, diskClaims, nameCount }: WorkerData,
   calls: Calls,
   state: SharedState<ServerState>,
 ): void {
@@ -45,6 +45,7 @@ export function hostReplicas(
     return replicas.find(id) ?? (isHere ? onOtherThread : undefined);
   };
   memoryBudget.share(budget, thread);
+  claimTable.share(diskClaims);
   const own = serverProcess(facts.version, facts.clientsMax, memoryBudget);
   const secret = values.busSecret;
   const replicas: WorkerReplicas = new WorkerReplicas({

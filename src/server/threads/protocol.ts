@@ -43,6 +43,8 @@ export interface WorkerData {
   readonly state: StateOrigin;
   /** See `SharedBudget`. */
   readonly budget: Float64Array;
+  /** See `ClaimTable`. */
+  readonly diskClaims: SharedArrayBuffer;
   /** For each thread, `process.hrtime` when its event loop last ran. */
   readonly aliveAtNs: BigInt64Array;
   readonly alivePeriodMs: number;

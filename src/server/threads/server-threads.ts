@@ -5,7 +5,13 @@ import { trimAllocator } from '../../../sqlite-sm/internal.js';
 import type { ClusterView } from '../../cluster/index.js';
 import type { Identity } from '../../datadir/index.js';
 import type { ProcessFacts, ThreadLoad } from '../../frontend/index.js';
-import { ApplyingNote, type Logger, memoryBudget, SharedBudget } from '../../group/index.js';
+import {
+  ApplyingNote,
+  claimTable,
+  type Logger,
+  memoryBudget,
+  SharedBudget,
+} from '../../group/index.js';
 import type { SettingsChange } from '../../options/index.js';
 import { joinForWorker, type MessageExchange } from '../../pubsub/index.js';
 import { channelMemory, SharedState, stateOrigin } from '../../threads/index.js';
@@ -59,6 +65,7 @@ export class ServerThreads {
       facts: { clientsMax, firstUsers, runId, startedAtMs, startupMemoryBytes, version },
       state: stateOrigin(state),
       budget: SharedBudget.table(state.threads),
+      diskClaims: claimTable.memory,
       aliveAtNs: new BigInt64Array(new SharedArrayBuffer(8 * state.threads)),
       alivePeriodMs: watchdog.periodMs,
     };

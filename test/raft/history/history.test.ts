@@ -32,6 +32,8 @@ class Scene {
     this.attach();
   }
 
+  bytesMax = Number.POSITIVE_INFINITY;
+
   attach(): void {
     const { identity, files, clock, storage, snapshots, warnings } = this.replica;
     this.history = new History({
@@ -42,7 +44,7 @@ class Scene {
       journal: storage.journal,
       store: snapshots,
       windowMs: () => this.windowMs,
-      snapshotMinLogSize: this.snapshotMinLogSize,
+      bytesMax: () => this.bytesMax,
       onWarning: (text) => warnings.push(text),
     });
   }
@@ -107,7 +109,8 @@ describe('The history of a replica', () => {
     const scene = new Scene();
     for (let round = 0; round < 6; round += 1) scene.writeAndSave();
     assert.equal(scene.readableFrom(), 0);
-    assert.equal(scene.names(/^snapshot/).length, 1);
+    const { files } = scene.replica;
+    assert(files.bytesOf(/history.snapshot.*[^n]$/) <= files.bytesOf(/history.*packed/) / 2);
     assert.equal(scene.replica.storage.journal.segmentCount, 1);
   });
 
@@ -123,17 +126,45 @@ describe('The history of a replica', () => {
     assert.deepEqual(scene.names(), []);
   });
 
-  it('has one earlier generation under heavy writing, and its segments are reused', () => {
-    const scene = new Scene({ snapshotMinLogSize: 512 * KiB });
+  it('reaches back as far as its space allows, says so, and its segments are reused', () => {
+    const scene = new Scene({ snapshotMinLogSize: 256 * KiB });
     const inodes = new Set<number>();
-    for (let round = 0; round < 80; round += 1) {
-      scene.write(10);
-      assert(scene.history.byteLength < 1024 * KiB);
-      const { path } = scene.replica.storage.journal.segmentFiles.at(-1)!;
-      inodes.add(scene.replica.files.stat(path)!.inode);
-    }
-    assert(scene.readableFrom() < scene.replica.snapshots.newest!.manifest.index - 100);
+    const write = (rounds: number): void => {
+      for (let round = 0; round < rounds; round += 1) {
+        scene.write(10);
+        const { path } = scene.replica.storage.journal.segmentFiles.at(-1)!;
+        inodes.add(scene.replica.files.stat(path)!.inode);
+      }
+      scene.wait(0);
+    };
+    scene.windowMs = 3_600_000;
+    write(80);
+    assert.deepEqual([scene.readableFrom(), scene.history.isCutShort], [0, false]);
     assert(inodes.size < 30, `${inodes.size} files for more than 50 segments`);
+    const { journal } = scene.replica.storage;
+    const bytesMax = scene.history.byteLength / 2;
+    scene.bytesMax = journal.byteLength + bytesMax;
+    scene.wait(0);
+    assert(scene.history.isCutShort && scene.history.byteLength <= bytesMax);
+    const from = scene.readableFrom();
+    assert(from > 0 && from < scene.replica.snapshots.newest!.manifest.index - 100, `${from}`);
+    scene.windowMs = 100;
+    scene.wait(1000);
+    assert(!scene.history.isCutShort);
+  });
+
+  it('packs segments of small writes, but not while somebody reads them', () => {
+    const scene = new Scene();
+    scene.write(50);
+    const acquired = scene.history.acquire();
+    scene.writeAndSave(0);
+    assert.deepEqual(scene.names(/packed$/), []);
+    const plainBytes = scene.history.byteLength;
+    acquired.release();
+    scene.wait(0);
+    assert.deepEqual(scene.names(/log$/), []);
+    assert(scene.history.byteLength < plainBytes / 5);
+    assert.equal(scene.readableFrom(), 0);
   });
 
   it('keeps files in use even without a window', () => {
@@ -158,7 +189,7 @@ describe('The history of a replica', () => {
     scene.replica.powerCut('none');
     scene.boot();
     assert.equal(scene.readableFrom(), 0);
-    const file = scene.replica.files.open(`${directory}/0000000000000002.log`, 'durable');
+    const file = scene.replica.files.open(`${directory}/0000000000000002.packed`, 'durable');
     file.writeSync(Buffer.from('damage'), 100);
     file.closeSync();
     scene.replica.kill();
@@ -171,10 +202,10 @@ describe('The history of a replica', () => {
     const scene = new Scene({ voters: 3, snapshotMinLogSize: 256 * KiB });
     const own = scene.writeAndSave();
     scene.replica.kill();
-    scene.writeAndSave(200);
+    scene.writeAndSave(600);
     scene.boot();
     scene.wait(0);
-    assert(scene.readableFrom() >= own + 200);
+    assert(scene.readableFrom() >= own + 600);
     assert.deepEqual(scene.names(), []);
   });
 

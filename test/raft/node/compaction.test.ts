@@ -18,6 +18,8 @@ class World {
   snapshots: number[] = [];
   followers: Follower[] = [];
   isPostponed = false;
+  sentIndex: number | undefined;
+  space: CompactionOptions['space'];
   spareBytes: number | undefined;
   readonly #compaction: Compaction;
 
@@ -79,6 +81,10 @@ class World {
       options: resolveRaftOptions({ snapshotMinLogSize: 20 }),
       clock: { wallMs: () => 0, monotonicMs: () => 0 },
       membershipAt: (index) => ({ index, voters: [{} as never], learners: [] }),
+      sentIndexOf: () => this.sentIndex,
+      get space() {
+        return world.space;
+      },
       whyNot: () => undefined,
       whyNoSpace: () => undefined,
       postponesSnapshot: () => this.isPostponed,
@@ -130,6 +136,24 @@ describe('Compaction', () => {
   it('keeps what the oldest snapshot lacks', () => {
     world.snapshots = [60];
     assert.equal(world.compact(), 60);
+  });
+
+  it('counts only the newest snapshot when the disk is tight', () => {
+    world.snapshots = [60];
+    world.space = { isTight: true, keepsLogFor: () => false };
+    assert.equal(world.compact(), 100);
+  });
+
+  it('keeps the log after a snapshot that is being sent, if the owner waits for that member', () => {
+    for (const [isAwaited, baseIndex] of [
+      [true, 60],
+      [false, 100],
+    ] as const) {
+      world = Object.assign(new World(), { snapshots: [60], sentIndex: 60 });
+      world.followers = [{ match: 0, state: 'snapshot' }];
+      world.space = { isTight: true, keepsLogFor: () => isAwaited };
+      assert.equal(world.compact(), baseIndex);
+    }
   });
 
   it('does not count a snapshot from before the present log', () => {

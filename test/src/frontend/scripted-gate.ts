@@ -37,7 +37,7 @@ import { Users } from '../../../src/users/users.js';
 import { encodeRequest } from '../../interop/resp-connection.js';
 import { MachineHarness } from '../../sqlite-sm/machine-fixture.js';
 import { allSlots } from '../cluster/all-slots.js';
-import { admissionTo } from '../group/open-admission.js';
+import { admissionTo, scriptedFlow } from '../group/open-admission.js';
 import { defaultOptions } from '../options/default-options.js';
 import { noOtherPorts } from '../pubsub/no-other-ports.js';
 import { noSearch } from './no-search.js';
@@ -180,7 +180,7 @@ export class Gate {
     this.lead(ids[0]);
     const replica = admissionTo(
       this,
-      { disk: this.disk, holdsWrites: () => this.holdsWrites },
+      { disk: this.disk, flow: scriptedFlow(() => this.holdsWrites) },
       () => this.refusalOfScripts,
     );
     this.admission = replica;

@@ -241,7 +241,13 @@ function context(statistics = new Statistics(0)): ServerContext {
         { direction: 'to', peer: ids[0]!, sinceMs: 1_700_000_000_001, unsentBytes: 5 },
         { direction: 'from', peer: ids[2]!, sinceMs: 1_700_000_000_002, unsentBytes: 0 },
       ],
-      disk: { isLow: false, freeBytes: 5000, totalBytes: 9000 },
+      disk: {
+        isLow: false,
+        freeBytes: 5000,
+        totalBytes: 9000,
+        neededBytes: 4000,
+        balance: { capacityBytes: 8000, allowanceBytes: 3000, roomBytes: 2000 },
+      },
       progress: {
         statistics: new RaftStatistics(),
         standing: { standing: 'ready', leaderlessMs: 0 },

@@ -26,3 +26,18 @@ export function admissionTo(
     }),
   });
 }
+
+/** A write gate that is closed whenever `holds` says so. */
+export function scriptedFlow(holds: () => boolean): NonNullable<CapacityOptions['flow']> {
+  return {
+    report: { delayedMs: {}, leftBehind: [] },
+    shortDisk: undefined,
+    gate: {
+      holdsWrites: holds,
+      holdsBatches: holds,
+      get isThrottling() {
+        return holds();
+      },
+    },
+  };
+}

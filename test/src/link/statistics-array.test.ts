@@ -42,6 +42,7 @@ const statistics: Required<GroupStatistics> = {
     refusingCount: 50,
     overflowingCount: 51,
   },
+  writes: { delayedMs: { log: 52 }, leftBehind: [] },
   activity: {
     keyspace: {
       hits: 18,
@@ -70,6 +71,7 @@ describe('The statistics message', () => {
         [29, ...zeros(31)],
         [30, 31, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 42],
         [43, 44, 45, 46, 47, 48, 49, 50, 51],
+        Buffer.from('{"delayedMs":{"log":52},"leftBehind":[]}'),
       ],
     ];
     assert.deepEqual(packStatistics(statistics), sections.flat());
@@ -81,14 +83,14 @@ describe('The statistics message', () => {
   });
 
   it('has nothing about search from a release without it', () => {
-    const { search: _, feeds: __, ...earlier } = statistics;
-    const sent = (packStatistics(statistics) as Reply[]).slice(0, -2);
+    const { search: _, feeds: __, writes: ___, ...earlier } = statistics;
+    const sent = (packStatistics(statistics) as Reply[]).slice(0, -3);
     assert.deepEqual(unpackStatistics(sent), earlier);
   });
 
   it('has nothing about change feeds from a release without them', () => {
-    const { feeds: _, ...earlier } = statistics;
-    const sent = (packStatistics(statistics) as Reply[]).slice(0, -1);
+    const { feeds: _, writes: __, ...earlier } = statistics;
+    const sent = (packStatistics(statistics) as Reply[]).slice(0, -2);
     assert.deepEqual(unpackStatistics(sent), earlier);
   });
 

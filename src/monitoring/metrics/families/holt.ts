@@ -76,6 +76,28 @@ const space: readonly Family[] = [
   ofField('disk_total_bytes', 'holt_disk_total_bytes', 'replicas', { merge: 'min' }),
   ofField('disk_min_free_bytes', 'holt_disk_min_free_bytes', 'server'),
   ofField('disk_low', 'holt_disk_low', 'replicas', { merge: 'max' }),
+  ofField('disk_usable_bytes', 'holt_disk_usable_bytes', 'replicas', { merge: 'min' }),
+  ofField('disk_needed_bytes', 'holt_disk_needed_bytes', 'replicas', { merge: 'max' }),
+  ofField('disk_log_allowance_bytes', 'holt_disk_log_allowance_bytes', 'replicas', {
+    merge: 'min',
+  }),
+  ofField('disk_log_room_bytes', 'holt_disk_log_room_bytes', 'replicas', { merge: 'min' }),
+  ofField('history_cut_short', 'holt_history_cut_short', 'replicas', { merge: 'max' }),
+  ofField('writes_slowed_seconds', 'holt_writes_slowed_seconds', 'replicas', { merge: 'max' }),
+  {
+    name: 'holt_writes_delayed_seconds_total',
+    type: 'counter',
+    from: 'replicas',
+    survivesReset: true,
+    labels: ['backlog'],
+    meaning: 'Time for which a backlog has made writes wait, summed over the groups of the server',
+    read: ({ writeFlow }) =>
+      Object.entries(writeFlow?.().delayedMs ?? {}).map(([name, milliseconds]) => [
+        label('backlog', name),
+        milliseconds / 1000,
+      ]),
+  },
+  ofField('voters_left_behind', 'holt_voters_left_behind', 'replicas'),
   ofField('value_memory_needed', 'holt_value_memory_needed_bytes', 'server'),
   ofField('value_memory_limit', 'holt_value_memory_limit_bytes', 'server'),
   ofField('cold_data_bytes', 'holt_cold_data_bytes', 'server'),

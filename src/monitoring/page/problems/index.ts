@@ -7,6 +7,7 @@ import { archiveProblems } from './of-archive.js';
 import { clusterProblems } from './of-cluster.js';
 import { feedProblems } from './of-feeds.js';
 import { serverProblems } from './of-servers.js';
+import { writeProblems } from './of-writes.js';
 
 export { gapProblem, uploadProblem } from './of-archive.js';
 export { isHot, keyText } from './of-cluster.js';
@@ -23,6 +24,7 @@ export function problemsOf(facts: Facts, mayReadKeys: boolean): Problem[] {
   const all = [
     ...clusterProblems(facts, mayReadKeys),
     ...serverProblems(facts),
+    ...writeProblems(facts),
     ...archiveProblems(facts),
     ...feedProblems(facts, mayReadKeys),
   ];

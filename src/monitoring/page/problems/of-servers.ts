@@ -29,7 +29,21 @@ const daySeconds = 86_400;
 const clockErrorMsMax = 5000;
 
 const diskDetail = ({ disk }: Vitals): string =>
-  `${bytesText(disk.freeBytes)} free, and min-free-disk is ${bytesText(disk.minFreeBytes)}.`;
+  disk.neededBytes
+    ? `Its data needs ${bytesText(disk.neededBytes)} with snapshots, log and min-free-disk, and ` +
+      `it can use ${bytesText(disk.usableBytes ?? 0)}.`
+    : `${bytesText(disk.freeBytes)} free, and min-free-disk is ${bytesText(disk.minFreeBytes)}.`;
+
+/** Log and history fill the free space on purpose, so that says little where the need is known. */
+function isDiskSmall({ disk }: Vitals): boolean {
+  const { freeBytes, totalBytes, minFreeBytes, usableBytes = 0, neededBytes } = disk;
+  if (!neededBytes) return freeBytes < Math.max(2 * minFreeBytes, totalBytes / 20);
+  return minFreeBytes > 0 ? usableBytes < neededBytes : freeBytes < totalBytes / 20;
+}
+
+function shortestHistorySeconds({ replicas }: Vitals): number {
+  return Math.min(...replicas.flatMap(({ shortHistorySeconds }) => shortHistorySeconds ?? []));
+}
 
 const memoryDetail = ({ memory }: Vitals): string =>
   `Keys and short values need ${bytesText(memory.neededBytes)} of ${bytesText(memory.limitBytes)}.`;
@@ -57,18 +71,25 @@ const rules: readonly Rule[] = [
     applies: ({ disk }) => disk.isLow,
     title: (servers) => `The disk is full on ${servers}`,
     detail: (vitals) => `${diskDetail(vitals)} Writes are refused where it leads.`,
-    advice:
-      'Free space on the disk, enlarge it, or delete keys. Writes resume when an eighth ' +
-      'more than min-free-disk is free.',
+    advice: 'Free space on the disk, enlarge it, or delete keys. Writes then resume by themselves.',
   },
   {
     id: 'disk',
     level: 'warning',
     resource: 'disk',
-    applies: ({ disk }) => disk.freeBytes < Math.max(2 * disk.minFreeBytes, disk.totalBytes / 20),
+    applies: isDiskSmall,
     title: (servers) => `The disk is nearly full on ${servers}`,
     detail: diskDetail,
     advice: 'Free space on the disk or enlarge it, before writes are refused.',
+  },
+  {
+    id: 'history',
+    level: 'warning',
+    applies: (vitals) => Number.isFinite(shortestHistorySeconds(vitals)) && !vitals.disk.isLow,
+    title: (servers) => `Undo does not reach back by history-window on ${servers}`,
+    detail: (vitals) =>
+      `The disk has room for only ${durationText(shortestHistorySeconds(vitals))} of history.`,
+    advice: 'Enlarge the disk (docs/sizing.md), lower history-window, or use an archive.',
   },
   {
     ...memoryRule,

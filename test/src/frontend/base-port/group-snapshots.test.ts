@@ -18,7 +18,7 @@ const started = '+Background saving started';
 function asBefore(bytes: Buffer): Buffer {
   if (bytes[4] !== frameKind.reply) return bytes;
   const reply = readReply(bytes.subarray(frameHeadBytes)) as readonly Reply[];
-  const answer = reply.slice(0, -5);
+  const answer = reply.slice(0, -6);
   const shorter = Buffer.alloc(replyFrameLength(answer));
   writeReply(shorter, 0, Number(bytes.readBigUInt64LE(8)), answer);
   return shorter;

@@ -51,6 +51,7 @@ import { type Meddle, SimConnection } from '../../../faults/sim-connection.js';
 import { SimWorld } from '../../../faults/sim-world.js';
 import { encodeRequest } from '../../../interop/resp-connection.js';
 import { MachineHarness } from '../../../sqlite-sm/machine-fixture.js';
+import { scriptedFlow } from '../../group/open-admission.js';
 import { defaultOptions } from '../../options/default-options.js';
 import { noOtherPorts } from '../../pubsub/no-other-ports.js';
 import { FakeSocket } from '../scripted-gate.js';
@@ -124,6 +125,7 @@ class ScriptedReplica {
   isServing = false;
   /** Its group commits nothing, until `goOn`. */
   isStalled = false;
+  holdsWrites = false;
   taken: Taken[] = [];
   /** Reads that have asked for a confirmation. */
   readCount = 0;
@@ -183,6 +185,7 @@ class ScriptedReplica {
       voters: { fullServer: undefined },
       lengthOf: () => 0,
       handingOver: () => group.handingOver(),
+      flow: scriptedFlow(() => this.holdsWrites),
     });
     this.#reads = new ConfirmedReads({
       holdsBack: (pending) => this.#heldReads.holdsBack(pending),

@@ -9,8 +9,6 @@ const MiB = 1024 * 1024;
 interface Case {
   readonly longShare?: number;
   readonly dataMiB?: number;
-  /** Above `min-free-disk`, before the log grows. */
-  readonly freeMiB?: number;
   readonly minLogSize?: number;
   readonly periodSeconds?: number;
   /** How much of the data has reached live.db. */
@@ -30,7 +28,7 @@ class Replica {
   #newest: SnapshotManifest;
 
   constructor(given: Case) {
-    const { longShare = 1, dataMiB = 100, freeMiB = 100_000, periodSeconds = 0 } = given;
+    const { longShare = 1, dataMiB = 100, periodSeconds = 0 } = given;
     this.dataMiB = dataMiB;
     this.#newest = this.#manifest();
     const replica = this;
@@ -42,12 +40,6 @@ class Replica {
       },
       get liveBytes() {
         return this.dataBytes * (given.savedShare ?? 1);
-      },
-      get serverDataBytes() {
-        return this.dataBytes;
-      },
-      get spareDiskBytes() {
-        return (freeMiB - replica.logMiB) * MiB;
       },
       get writeBacks() {
         return {
@@ -119,11 +111,6 @@ describe('The postponement of snapshots', () => {
     assert.deepEqual(sizes, [2048, 1025, 4097]);
   });
 
-  it('ends while the disk still has four times the size of data and log', () => {
-    const sizes = [0, 2000, 5400].map((freeMiB) => begunAt({ freeMiB }));
-    assert.deepEqual(sizes, [513, 513, 1001]);
-  });
-
   it('does not apply to a size that the operator has chosen', () => {
     assert.equal(begunAt({ minLogSize: 511 * MiB }), 512);
   });
@@ -137,8 +124,8 @@ describe('The postponement of snapshots', () => {
     assert.equal(begunAt({ isImminent: true }), 1537);
   });
 
-  it('lasts while a start applies the log, if the disk has the space', () => {
-    assert.equal(begunAt({ longShare: 0, freeMiB: 20_400, isRecovering: true }), 4001);
+  it('lasts while a start applies the log', () => {
+    assert.equal(begunAt({ longShare: 0, isRecovering: true }), undefined);
   });
 
   it('lasts for ten seconds after a start', () => {
@@ -158,10 +145,6 @@ describe('The postponement of snapshots', () => {
 
   it('recognizes a bulk load although write-backs are behind', () => {
     assert.equal(begunAt({ dataMiB: 0, savedShare: 0.5 }, 1), undefined);
-  });
-
-  it('ends in a bulk load while the disk has space for two snapshots', () => {
-    assert.equal(begunAt({ dataMiB: 0, freeMiB: 9000 }, 1), 3001);
   });
 
   it('does not take short values, or mostly overwritten ones, for a bulk load', () => {

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { join } from 'node:path';
-import { countingHistoryAsFree } from '../../../../src/group/history/disk-space.js';
 import { EventLog, type HistoryEvent } from '../../../../src/group/history/event-log.js';
 import { makeDirectory, removeDirectories } from '../../../sqlite-sm/machine-fixture.js';
 
@@ -39,31 +38,5 @@ describe('The events of a replica', () => {
     assert.equal((await indexesAfter(makeDirectory(), [1, ...Array(2000).fill(2)])).length, 33);
     const many = await indexesAfter(makeDirectory(), [...Array(2001).keys()]);
     assert.deepEqual([many[0], many.length], [1001, 1000]);
-  });
-});
-
-describe('A disk that is suddenly short of space', () => {
-  afterEach(removeDirectories);
-
-  it('counts the history of other groups as free, but not for ever', async () => {
-    const server = makeDirectory();
-    fs.mkdirSync(join(server, 'group-2/history/snapshot-1'), { recursive: true });
-    fs.writeFileSync(join(server, 'group-2/history/snapshot-1/data.db'), Buffer.alloc(700));
-    let [free, isShort] = [500, false];
-    const check = countingHistoryAsFree(
-      (_, done) => done(undefined, free),
-      () => 100,
-      (given) => {
-        isShort = given;
-      },
-    );
-    const look = () =>
-      new Promise((resolve) =>
-        check(join(server, 'group-1'), (_, bytes) => resolve([bytes, isShort])),
-      );
-    assert.deepEqual(await look(), [500, false]);
-    free = 10;
-    for (let count = 0; count < 10; count += 1) assert.deepEqual(await look(), [710, true]);
-    assert.deepEqual(await look(), [10, true]);
   });
 });

@@ -28,6 +28,40 @@ describe('The problems on the dashboard', () => {
     assert.match(first().advice, /holt start --join/);
   });
 
+  it('say by what and for how long writes are slowed, once for all groups', () => {
+    const slow = (group: number, forMs: number): void => {
+      const slowed = { by: 'followers', forMs } as const;
+      const leader = cluster.vitals(group).replicas.find(({ isLeader }) => isLeader)!;
+      leader.writes = { delayedMs: {}, leftBehind: [], slowed, slowServer: 3 };
+    };
+    slow(1, 2000);
+    assert.deepEqual(cluster.titles, []);
+    slow(1, 30_000);
+    slow(2, 9000);
+    assert.deepEqual(cluster.titles, ['warning: Writes are slowed by the follower on server 3']);
+    assert.equal(first().detail, 'Writes to groups 1 and 2 have been slowed for 30 s.');
+    assert.match(first().advice, /move-replica/);
+  });
+
+  it('name a voter that is left behind, with the cause', () => {
+    const leftBehind = [{ server: 2, cause: 'slow' as const, percent: 5 }];
+    cluster.vitals(1).replicas[0]!.writes = { delayedMs: {}, leftBehind };
+    assert.deepEqual(cluster.titles, ['warning: Server 2 is left behind in group 1']);
+    assert.match(first().detail!, /^It sustains only 5 % of the writes/);
+  });
+
+  it('judge a disk by what the data needs, and not by the space that history borrows', () => {
+    const { disk } = cluster.vitals(2);
+    Object.assign(disk, { freeBytes: 1.5 * GiB, usableBytes: 90 * GiB, neededBytes: 20 * GiB });
+    assert.deepEqual(cluster.titles, []);
+    disk.neededBytes = 91 * GiB;
+    cluster.vitals(3).replicas[0]!.shortHistorySeconds = 40;
+    assert.deepEqual(cluster.titles, [
+      'warning: The disk is nearly full on server 2',
+      'warning: Undo does not reach back by history-window on server 3',
+    ]);
+  });
+
   it('name a server that is down once, and not each of its replicas', () => {
     cluster.kill(2);
     assert.deepEqual(cluster.titles, ['failure: Server 2 is down']);

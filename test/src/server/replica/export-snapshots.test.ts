@@ -86,6 +86,6 @@ describe('The snapshot for an export', () => {
     disk.isLow = false;
     assert.equal(kept.renew(), undefined);
     leases.stop();
-    assert.equal(kept.renew(), 'the replica has stopped');
+    assert.equal(kept.renew(), 'the replica has stopped, or its disk needs the space');
   });
 });

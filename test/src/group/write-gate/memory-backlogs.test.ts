@@ -1,5 +1,9 @@
 import assert from 'node:assert/strict';
-import { Backpressure } from '../../../../src/group/capacity/backpressure.js';
+import {
+  UnappliedBacklog,
+  UnsavedBacklog,
+} from '../../../../src/group/write-gate/memory-backlogs.js';
+import { WriteGate } from '../../../../src/group/write-gate/write-gate.js';
 import { ManualTimers } from '../../../sqlite-sm/machine-fixture.js';
 
 const MiB = 1024 * 1024;
@@ -13,12 +17,25 @@ function leader() {
     timers: new ManualTimers(),
     seen: { window: Number.POSITIVE_INFINITY, resumptions: 0 },
   };
-  const backpressure = new Backpressure({
-    ...parts,
-    pendingBytesMax: () => parts.seen.window,
-    onSpace: () => parts.seen.resumptions++,
+  const pendingBytesMax = () => parts.seen.window;
+  const gate = new WriteGate({
+    log: { proposedBytes: 0 },
+    backlogs: [new UnsavedBacklog(parts), new UnappliedBacklog({ ...parts, pendingBytesMax })],
+    clock: { monotonicMs: () => (nowMs += 1000) },
+    timers: parts.timers,
+    onOpen: () => parts.seen.resumptions++,
+    onKeyLimit: () => {},
+    onSlowed: () => {},
+    onRecovered: () => {},
   });
-  return { ...parts, backpressure };
+  let nowMs = 0;
+  /** As after an applied entry, and after the gate's timer if it was closed. */
+  const holdsWrites = (): boolean => {
+    if (parts.timers.isPending) parts.timers.fire();
+    gate.reconsider();
+    return gate.holdsWrites();
+  };
+  return { ...parts, backpressure: { holdsWrites } };
 }
 
 describe('Writes wait', () => {
@@ -83,5 +100,22 @@ describe('Writes wait', () => {
     budget.neededBytes = 10;
     machine.savedIndex = machine.appliedIndex;
     assert(!backpressure.holdsWrites());
+  });
+});
+
+describe('The rate of unsaved values', () => {
+  it('makes the room last as long as write-backs have lately taken', () => {
+    const machine = { appliedIndex: 1000, savedIndex: 0, awaitsWriteBack: false };
+    const budget = { limitBytes: 1000, neededBytes: 0, usedBytes: 1001 };
+    const backlog = new UnsavedBacklog({ machine, budget, shares: { unsavedBytes: 6000 } });
+    backlog.look(0);
+    backlog.look(10_000);
+    assert.equal(backlog.bytesPerSecond, 600);
+    for (let at = 1; at <= 20; at += 1) {
+      machine.savedIndex = at;
+      backlog.look(10_000 + 200 * at);
+      if (at === 2) assert(backlog.bytesPerSecond < 1000);
+    }
+    assert.equal(backlog.bytesPerSecond, 6000);
   });
 });

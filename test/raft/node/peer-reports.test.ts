@@ -1,24 +1,24 @@
 import assert from 'node:assert/strict';
-import { PeerMemory, whyTooSmall } from '../../../raft/node/peer-memory.js';
+import { PeerReports, whyTooSmall } from '../../../raft/node/peer-reports.js';
 
 const MiB = 1024 * 1024;
 
 describe('The memory of peers', () => {
   it('is what was heard lately', () => {
     let nowMs = 0;
-    const peers = new PeerMemory({ monotonicMs: () => nowMs }, 1000);
+    const peers = new PeerReports({ monotonicMs: () => nowMs }, 1000);
     const reply = { kind: 'heartbeatReply', from: 'b', to: 'a', term: 1, round: 0 } as const;
     const memory = { limitBytes: 10, neededBytes: 5, groupBytes: 1 };
-    assert.equal(peers.of('b'), undefined);
+    assert.equal(peers.of('b')?.memory, undefined);
     peers.onReply({ ...reply, memory });
     nowMs = 1000;
-    assert.deepEqual(peers.of('b'), memory);
+    assert.deepEqual(peers.of('b')?.memory, memory);
     nowMs = 1001;
-    assert.equal(peers.of('b'), undefined);
+    assert.equal(peers.of('b')?.memory, undefined);
     peers.onReply({ ...reply, memory });
     // It was replaced by release 0.1.0.
     peers.onReply(reply);
-    assert.equal(peers.of('b'), undefined);
+    assert.equal(peers.of('b')?.memory, undefined);
   });
 
   it('is enough for a learner when all of the state fits beside what else is there', () => {

@@ -1,33 +1,34 @@
-// The memory that the servers of the other members need, as they tell the leader in their answers
-// to its heartbeats. Committed entries are applied in any case, so the owner of the leader refuses
-// growth for which a voter has no memory. A learner without enough of it is not promoted.
+// What the other members tell the leader in their answers to its heartbeats: the memory that their
+// servers need, and their backlogs. Committed entries are applied in any case, so the owner of the
+// leader refuses growth for which a voter has no memory. A learner without enough of it is not
+// promoted.
 
 import type { HeartbeatReply, MemoryUse, ReplicaId } from '../core/index.js';
 import type { Clock } from '../effects/effects.js';
 
 const MiB = 1024 * 1024;
 
-export class PeerMemory {
+export class PeerReports {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   /** A member that is silent for longer is ignored. */
   readonly #newsMsMax: number;
-  readonly #heard = new Map<ReplicaId, { readonly memory: MemoryUse; readonly ms: number }>();
+  readonly #heard = new Map<ReplicaId, { readonly reply: HeartbeatReply; readonly ms: number }>();
 
   constructor(clock: Pick<Clock, 'monotonicMs'>, newsMsMax: number) {
     this.#clock = clock;
     this.#newsMsMax = newsMsMax;
   }
 
-  onReply({ from, memory }: HeartbeatReply): void {
-    if (memory === undefined) this.#heard.delete(from);
-    else this.#heard.set(from, { memory, ms: this.#clock.monotonicMs() });
+  onReply(reply: HeartbeatReply): void {
+    this.#heard.set(reply.from, { reply, ms: this.#clock.monotonicMs() });
   }
 
-  /** Undefined: it said nothing lately, or never does, as release 0.1.0. */
-  of(replicaId: ReplicaId): MemoryUse | undefined {
+  /** Undefined: it said nothing lately. Members of earlier releases leave fields out. */
+  /** @internal */
+  of(replicaId: ReplicaId): Pick<HeartbeatReply, 'backlog' | 'memory'> | undefined {
     const heard = this.#heard.get(replicaId);
     if (heard === undefined) return undefined;
-    return this.#clock.monotonicMs() - heard.ms <= this.#newsMsMax ? heard.memory : undefined;
+    return this.#clock.monotonicMs() - heard.ms <= this.#newsMsMax ? heard.reply : undefined;
   }
 }
 

@@ -1,0 +1,58 @@
+// Reads live.db into the page cache of the operating system, ahead of write-backs that change much
+// of it (docs/decisions/storage.md#warming-the-page-cache).
+//
+// SQLite reads each page before it changes it, one request at a time. The pages that a write-back
+// changes are those that nobody has touched since the last one, so a kernel that evicts idle pages
+// has often dropped them. A hundred thousand such reads take a minute on a busy disk, and reading
+// the whole file in order takes seconds.
+
+import { Buffer } from 'node:buffer';
+import type { MachineClock, MachineFile } from '../../base/effects.js';
+
+const MiB = 1024 * 1024;
+const sliceBytes = 4 * MiB;
+/** So a cached file costs at most sixteen bytes of copying for each byte that is written. */
+const changedShareMin = 1 / 16;
+/** Even scattered reads of a smaller file take only a moment. */
+const fileBytesMin = 64 * MiB;
+/** Pages are not evicted for being idle within this time. */
+const pauseMs = 20_000;
+
+export interface CacheWarmerOptions {
+  readonly clock: MachineClock;
+  /** A larger file would push itself out of the cache. */
+  readonly fileBytesMax: number;
+  /** Reads `file`. Does not call `done` if the file has been closed or replaced meanwhile. */
+  readonly read: (...args: Parameters<MachineFile['read']>) => void;
+}
+
+export class CacheWarmer {
+  readonly #options: CacheWarmerOptions;
+  #changedBytes = 0;
+  /** Infinite while the file is being read. */
+  #notBeforeMs = Number.NEGATIVE_INFINITY;
+
+  constructor(options: CacheWarmerOptions) {
+    this.#options = options;
+  }
+
+  /** A write-back begins, which changes pages of about this size. */
+  onWriteBack(changedBytes: number, fileBytes: number): void {
+    const { clock, fileBytesMax, read } = this.#options;
+    this.#changedBytes += changedBytes;
+    if (fileBytes < fileBytesMin || fileBytes > fileBytesMax) return;
+    if (this.#changedBytes < changedShareMin * fileBytes) return;
+    if (clock.monotonicMs() < this.#notBeforeMs) return;
+    this.#changedBytes = 0;
+    this.#notBeforeMs = Number.POSITIVE_INFINITY;
+    const slice = Buffer.allocUnsafeSlow(sliceBytes);
+    const readFrom = (position: number): void =>
+      read(slice.subarray(0, Math.min(sliceBytes, fileBytes - position)), position, (error) => {
+        // If a read fails, SQLite finds out whether that matters.
+        const next = position + sliceBytes;
+        if (error === undefined && next < fileBytes) readFrom(next);
+        else this.#notBeforeMs = clock.monotonicMs() + pauseMs;
+      });
+    readFrom(0);
+  }
+}

@@ -1,0 +1,63 @@
+// When a snapshot has to begin, and how fast the log may grow, so that the room lasts until that
+// snapshot has ended (docs/decisions/flow-control.md#the-log). Pure functions.
+//
+// A snapshot frees only the log from before its start. So when snapshots follow each other without
+// a pause, the log holds what was written during two of them, and each may take half of the
+// allowance. Spending all room during one snapshot would leave none for the next.
+
+import type { Balance } from './account.js';
+
+export interface SnapshotTiming {
+  /** How long a snapshot of this replica is expected to take. */
+  readonly expectedSeconds: number;
+  /** Of the one under way; 0 without one. */
+  readonly elapsedSeconds: number;
+  /** Until a follower has received the snapshot after which the log has to be kept for it. */
+  readonly transferSeconds: number;
+}
+
+/** Below this share of the allowance, writes are never slowed. */
+const softShare = 1 / 4;
+/** From this share on, snapshots are taken whether they are due or not. */
+const earlyShare = 0.65;
+/** The share of the allowance for the time of one snapshot. */
+const cycleShare = 0.55;
+/** The room is to last this much longer than expected. If it does not, the rate falls gradually. */
+const lateShare = 0.4;
+/** Until one was timed: a write-back, a copy and a check, beside a heavy load. */
+const assumedBytesPerSecond = 28 * 1024 * 1024;
+
+export function assumedSnapshotSeconds(databaseBytes: number): number {
+  return 1 + databaseBytes / assumedBytesPerSecond;
+}
+
+export function isPastSoftLimit({ total, allowanceBytes }: Balance): boolean {
+  return total.logBytes > softShare * allowanceBytes;
+}
+
+/** Whether this replica's log has to be shortened now. */
+export function needsSnapshot(balance: Balance, { expectedSeconds }: SnapshotTiming): boolean {
+  const { own, total, allowanceBytes, roomBytes } = balance;
+  // A snapshot of a quiet group would cost as much as any other, and free little.
+  if (own.logBytes === 0 || own.logBytes < total.logBytes / total.withLogCount / 2) return false;
+  if (total.logBytes > earlyShare * allowanceBytes) return true;
+  // As late as possible, because each snapshot writes and checks the whole database.
+  const neededBytes = (1 + lateShare) * expectedSeconds * total.logRate;
+  return isPastSoftLimit(balance) && roomBytes < neededBytes;
+}
+
+/** `roomBytes`: as `DiskAccount.roomBytes`. */
+export function logBytesPerSecond(balance: Balance, roomBytes: number, timing: SnapshotTiming) {
+  if (roomBytes <= 0) return 0;
+  if (!isPastSoftLimit(balance)) return Number.POSITIVE_INFINITY;
+  const { own, total, allowanceBytes } = balance;
+  const seconds = Math.max(timing.expectedSeconds, timing.elapsedSeconds);
+  const leftSeconds = Math.max(seconds - timing.elapsedSeconds, timing.transferSeconds);
+  const ofServer = Math.min(
+    roomBytes / (leftSeconds + lateShare * seconds),
+    (cycleShare * Math.max(allowanceBytes, roomBytes)) / seconds,
+  );
+  // A replica gets an equal share, and whatever the others leave.
+  const othersRate = total.logRate - own.logRate;
+  return Math.max(ofServer / Math.max(1, total.growingCount), ofServer - othersRate);
+}

@@ -1,0 +1,212 @@
+// The backlog of a leader's followers: the log that they have yet to store and apply, and the room
+// that their disks have for it.
+//
+// The lag comes from their acknowledgements, so it is known for followers of any release. Those
+// from 0.24.0 on also report how far they have applied, and what their disks can take.
+
+import type {
+  BacklogReport,
+  Clock,
+  FollowerProgress,
+  LogIndex,
+  RaftNode,
+  ReplicaId,
+  Storage,
+} from '../../../raft/internal.js';
+import { FollowerPace } from './follower-pace.js';
+import { OfferedRate } from './offered-rate.js';
+import type { Backlog } from './write-gate.js';
+
+export type LeftBehindCause = 'slow' | 'silent' | 'disk';
+
+/** A voter that the group does not wait for. */
+export interface LeftBehind {
+  readonly replicaId: ReplicaId;
+  readonly cause: LeftBehindCause;
+  /** The share of the clients' rate that it sustains. */
+  readonly share: number;
+}
+
+export interface FollowerBacklogOptions {
+  readonly node: Pick<RaftNode, 'appliedIndex' | 'followers' | 'proposedBytes'>;
+  readonly journal: Pick<Storage['journal'], 'bytesBehind'>;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
+  /** A running total of the time for which this backlog has made writes wait. */
+  readonly delayedMs: () => number;
+  /** `left` is undefined when the group waits for that voter again. */
+  readonly onChange: (replicaId: ReplicaId, left: LeftBehind | undefined) => void;
+}
+
+interface Follower {
+  readonly pace: FollowerPace;
+  progress: FollowerProgress;
+  /** A learner is awaited only until then, so that it can be promoted. It is needed for nothing. */
+  hasCaughtUp: boolean;
+  leftSeconds: number;
+  told: LeftBehind | undefined;
+}
+
+/** A long command or a large value can make any follower seem silent for a moment. */
+const toldAfterSeconds = 5;
+
+export class FollowerBacklog implements Backlog {
+  readonly name = 'followers';
+  bytesPerSecond = Number.POSITIVE_INFINITY;
+  /** A voter without which there is no majority, and whose disk is low or full. */
+  shortVoter: { readonly replicaId: ReplicaId; readonly isFull: boolean } | undefined;
+  /** The voter whose limit is `bytesPerSecond`. */
+  slowest: ReplicaId | undefined;
+  readonly #options: FollowerBacklogOptions;
+  #followers = new Map<ReplicaId, Follower>();
+  #offered = new OfferedRate();
+  #last: { readonly atMs: number; readonly bytes: number; readonly delayedMs: number } | undefined;
+
+  constructor(options: FollowerBacklogOptions) {
+    this.#options = options;
+  }
+
+  /** Its hard limit is a rate of 0. */
+  roomBytes(): number {
+    return Number.POSITIVE_INFINITY;
+  }
+
+  isHeard(member: ReplicaId): boolean {
+    return this.#followers.get(member)?.progress.isHeard === true;
+  }
+
+  isAwaited(member: ReplicaId): boolean {
+    const follower = this.#followers.get(member);
+    return follower !== undefined && isAwaited(follower);
+  }
+
+  get leftBehind(): LeftBehind[] {
+    return [...this.#followers.values()].flatMap(({ told }) => told ?? []);
+  }
+
+  /** Until the awaited members have the snapshots that they are being sent. */
+  get transferSeconds(): number {
+    const seconds = [...this.#followers.values()].filter(isAwaited).map(({ progress, pace }) => {
+      const { transfer } = progress;
+      return transfer && pace.speed ? (transfer.totalBytes - transfer.doneBytes) / pace.speed : 0;
+    });
+    return Math.max(0, ...seconds);
+  }
+
+  /** To be called several times a second. */
+  look(): void {
+    const { node, clock, delayedMs } = this.#options;
+    const all = node.followers;
+    if (all.length === 0) return this.#forget();
+    const last = this.#last;
+    const now = { atMs: clock.monotonicMs(), bytes: node.proposedBytes, delayedMs: delayedMs() };
+    this.#last = now;
+    const seconds = last === undefined ? 0 : (now.atMs - last.atMs) / 1000;
+    if (last !== undefined && seconds > 0) {
+      const speed = this.#followers.get(this.slowest ?? '')?.pace.speed ?? 0;
+      const isDelayed = now.delayedMs > last.delayedMs;
+      this.#offered.update(seconds, now.bytes - last.bytes, isDelayed ? speed : undefined);
+    }
+    this.#followers = new Map(all.map((each) => [each.replicaId, this.#follow(each, seconds)]));
+    this.#decide();
+  }
+
+  #forget(): void {
+    if (this.#last === undefined) return;
+    this.#last = undefined;
+    this.#followers.clear();
+    this.#offered = new OfferedRate();
+    this.#decide();
+  }
+
+  #follow(progress: FollowerProgress, seconds: number): Follower {
+    const { journal, node } = this.#options;
+    const follower = this.#followers.get(progress.replicaId) ?? {
+      pace: new FollowerPace(),
+      progress,
+      hasCaughtUp: false,
+      leftSeconds: 0,
+      told: undefined,
+    };
+    const [before, { transfer }] = [follower.progress, progress];
+    const behindBytes = journal.bytesBehind(doneIndexOf(progress));
+    const ofLog = journal.bytesBehind(doneIndexOf(before)) - behindBytes;
+    const ofSnapshot = (transfer?.doneBytes ?? 0) - (before.transfer?.doneBytes ?? 0);
+    // What the leader has not applied either is its own backlog.
+    const lagBytes = behindBytes - journal.bytesBehind(node.appliedIndex);
+    follower.progress = progress;
+    follower.pace.update({
+      seconds,
+      lagBytes: lagBytes + (transfer?.totalBytes ?? 0),
+      progressBytes: Math.max(0, ofLog, ofSnapshot),
+      allowedRate: allowedRateOf(progress),
+      offeredRate: this.#offered.bytesPerSecond,
+    });
+    follower.hasCaughtUp ||= progress.matchIndex > 0 && !follower.pace.isLagging;
+    this.#tell(follower, seconds);
+    return follower;
+  }
+
+  /** A voter that is not heard at all is reported as down elsewhere. */
+  #tell(follower: Follower, seconds: number): void {
+    const { pace, progress, told } = follower;
+    const { replicaId, isVoter, isHeard } = progress;
+    const isLeft = isVoter && isHeard && pace.leftBehind !== undefined;
+    follower.leftSeconds = isLeft ? follower.leftSeconds + seconds : 0;
+    const cause = diskOf(progress) === 'ok' ? pace.leftBehind! : 'disk';
+    const share = Math.min(1, (pace.speed ?? 0) / Math.max(1, this.#offered.bytesPerSecond));
+    const isLasting = follower.leftSeconds >= toldAfterSeconds;
+    follower.told = isLasting ? { replicaId, cause, share } : undefined;
+    const isNews = (told === undefined) !== (follower.told === undefined);
+    if (isNews && isHeard) this.#options.onChange(replicaId, follower.told);
+  }
+
+  #decide(): void {
+    const all = [...this.#followers.values()];
+    const limits = all
+      .filter((each) => isAwaited(each) && each.progress.transfer === undefined)
+      .filter(() => !this.#offered.isMeasuring)
+      .map(({ progress, pace }) => ({ progress, rate: pace.bytesPerSecond }));
+    // The disks of a majority are waited for however slow they are, or no entry could be committed.
+    const voters = all.flatMap(({ progress }) => (progress.isVoter ? progress : []));
+    const neededCount = Math.floor((voters.length + 1) / 2);
+    const needed = voters
+      .filter(({ isHeard }) => isHeard)
+      .sort((one, other) => byDisk(one, other) || byRate(one, other))[neededCount - 1];
+    if (needed !== undefined) limits.push({ progress: needed, rate: allowedRateOf(needed) });
+    const isShort = needed !== undefined && diskOf(needed) !== 'ok';
+    this.shortVoter = isShort
+      ? { replicaId: needed.replicaId, isFull: diskOf(needed) === 'full' }
+      : undefined;
+    this.bytesPerSecond = Math.min(...limits.map(({ rate }) => rate));
+    if (this.bytesPerSecond === Number.POSITIVE_INFINITY) return;
+    this.slowest = limits.find(({ rate }) => rate === this.bytesPerSecond)!.progress.replicaId;
+  }
+}
+
+function isAwaited({ pace, progress, hasCaughtUp }: Follower): boolean {
+  return progress.isHeard && pace.leftBehind === undefined && (progress.isVoter || !hasCaughtUp);
+}
+
+function doneIndexOf({ matchIndex, backlog }: FollowerProgress): LogIndex {
+  return Math.min(matchIndex, backlog?.appliedIndex ?? matchIndex);
+}
+
+function allowedRateOf({ backlog }: FollowerProgress): number {
+  return backlog?.logBytesPerSecond ?? Number.POSITIVE_INFINITY;
+}
+
+function diskOf({ backlog }: FollowerProgress): BacklogReport['disk'] {
+  return backlog?.disk ?? 'ok';
+}
+
+const diskOrder = ['ok', 'low', 'full'];
+
+function byDisk(one: FollowerProgress, other: FollowerProgress): number {
+  return diskOrder.indexOf(diskOf(one)) - diskOrder.indexOf(diskOf(other));
+}
+
+/** The fastest first. Rates may be infinite, so they cannot be subtracted. */
+function byRate(one: FollowerProgress, other: FollowerProgress): number {
+  const [ofOne, ofOther] = [allowedRateOf(one), allowedRateOf(other)];
+  return Number(ofOther > ofOne) - Number(ofOther < ofOne);
+}

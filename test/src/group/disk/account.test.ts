@@ -1,0 +1,204 @@
+import assert from 'node:assert/strict';
+import { DiskAccount, type DiskReading } from '../../../../src/group/disk/account.js';
+import { ClaimTable } from '../../../../src/group/disk/claim-table.js';
+import { logBytesPerSecond, needsSnapshot } from '../../../../src/group/disk/log-pace.js';
+import { leastAllowanceBytes, leastDiskBytes } from '../../../../src/group/disk/plan.js';
+
+const MiB = 1024 ** 2;
+const GiB = 1024 ** 3;
+
+/** A replica with a database and a snapshot of 1 GiB. Its free space follows from its files. */
+class Replica {
+  readonly account: DiskAccount;
+  readonly changes: boolean[] = [];
+  minFreeBytes = GiB;
+  diskBytes: number;
+  /** Space that is taken, and that the replica does not know of. */
+  otherBytes = 0;
+  nowMs = 0;
+  files = {
+    dataBytes: 900 * MiB,
+    liveBytes: GiB,
+    snapshotBytes: GiB,
+    unfinishedBytes: undefined as number | undefined,
+    logBytes: 0,
+    spareBytes: 0,
+    historyBytes: 0,
+    logRate: 0,
+  };
+
+  constructor(diskBytes: number, table = new ClaimTable(), device = 1) {
+    this.diskBytes = diskBytes;
+    this.account = new DiskAccount({
+      row: table.join(device),
+      minFreeBytes: () => this.minFreeBytes,
+      onLowChange: (isLow) => this.changes.push(isLow),
+    });
+    this.update();
+    this.update();
+  }
+
+  update(change: Partial<Replica['files']> = {}): DiskAccount {
+    const files = Object.assign(this.files, change);
+    const { liveBytes, snapshotBytes, unfinishedBytes, logBytes, spareBytes, historyBytes } = files;
+    const usedBytes =
+      liveBytes + snapshotBytes + (unfinishedBytes ?? 0) + logBytes + spareBytes + historyBytes;
+    const reading: DiskReading = {
+      ...files,
+      freeBytes: Math.max(0, this.diskBytes - usedBytes - this.otherBytes),
+      totalBytes: this.diskBytes,
+      walBytes: 0,
+      newestSnapshotBytes: snapshotBytes,
+      keptSnapshotBytes: snapshotBytes,
+      log: { closedBytes: logBytes, openBytes: 0, unwrittenBytes: 0, spareBytes },
+    };
+    this.nowMs += 200;
+    this.account.update(reading, this.nowMs);
+    return this.account;
+  }
+}
+
+describe('The disk account', () => {
+  it('leaves the log what remains after the data, the next snapshot and min-free-disk', () => {
+    const replica = new Replica(6 * GiB);
+    assert.equal(replica.account.roomBytes, 2 * GiB);
+    assert.equal(replica.update({ logBytes: 1.5 * GiB }).roomBytes, GiB / 2);
+    // The snapshot uses its reservation, and history and spares only borrow.
+    const borrowed = { unfinishedBytes: GiB, historyBytes: 100 * MiB, spareBytes: 64 * MiB };
+    assert.equal(replica.update(borrowed).roomBytes, GiB / 2);
+  });
+
+  it('never calls the disk low because the log is long', () => {
+    const account = new Replica(6 * GiB).update({ logBytes: 3 * GiB });
+    assert.deepEqual([account.roomBytes, account.isLow], [-GiB, false]);
+    assert.match(account.whyNoRoomFor(GiB)!, /takes about 1073741824 bytes/);
+  });
+
+  it('counts data that was applied and is not in live.db yet', () => {
+    assert(new Replica(6 * GiB).update({ dataBytes: 1.5 * GiB }).isLow);
+  });
+
+  it('gives up spares before history, and history before the log is slowed', () => {
+    const replica = new Replica(6 * GiB);
+    const limitsWith = (logBytes: number): number[] => {
+      const { balance } = replica.update({ logBytes, historyBytes: GiB, spareBytes: GiB / 2 });
+      return [balance!.historyBytesMax / MiB, balance!.spareBytesMax / MiB];
+    };
+    assert.deepEqual(limitsWith(0), [1792, 1024]);
+    assert.deepEqual(limitsWith(768 * MiB), [1024, 256]);
+    assert.deepEqual(limitsWith(1792 * MiB), [0, 256]);
+  });
+
+  it('is not misled by a file that is still being deleted, but notices if the space stays taken', () => {
+    const replica = new Replica(4.5 * GiB);
+    replica.update({ unfinishedBytes: GiB });
+    replica.otherBytes = GiB;
+    assert.equal(replica.update({ unfinishedBytes: undefined }).roomBytes, GiB / 2);
+    replica.nowMs += 15_000;
+    assert(replica.update().isLow);
+  });
+
+  it('notices another program at once, and changes its state only beyond a margin', () => {
+    const replica = new Replica(4.5 * GiB);
+    for (const otherMiB of [200, 300, 200, 300, 100]) {
+      replica.otherBytes = otherMiB * MiB;
+      replica.update();
+    }
+    assert.deepEqual(replica.changes, [true, false]);
+  });
+
+  it('accepts writes again after deletes, although live.db keeps its size', () => {
+    const replica = new Replica(4.2 * GiB);
+    assert(replica.account.isLow);
+    assert(!replica.update({ dataBytes: 700 * MiB }).isLow);
+    assert(replica.update({ dataBytes: 890 * MiB }).isLow);
+  });
+
+  it('has a reserve for deletes, of which a leader uses less than its followers take', () => {
+    const replica = new Replica(6 * GiB);
+    replica.otherBytes = 3.3 * GiB;
+    const states = [0, 100, 200, 300, 0].map((logMiB) => {
+      const account = replica.update({ logBytes: logMiB * MiB });
+      return [account.isLeaderReserveSpent, account.takesCommands].join();
+    });
+    assert.deepEqual(states, ['false,true', 'false,true', 'true,true', 'true,false', 'false,true']);
+    replica.otherBytes = 4 * GiB;
+    assert(replica.update().isFull && !replica.account.takesCommands);
+  });
+
+  it('refuses a snapshot of the leader that could not be installed', () => {
+    const { account } = new Replica(5 * GiB);
+    assert.equal(account.whyNoRoomToReceive(2 * GiB), undefined);
+    assert.match(account.whyNoRoomToReceive(2.5 * GiB)!, /no room/);
+  });
+
+  it('limits nothing with min-free-disk 0', () => {
+    const replica = new Replica(2 * GiB);
+    replica.minFreeBytes = 0;
+    const { isLow, takesCommands, roomBytes } = replica.update();
+    assert.deepEqual([isLow, takesCommands, roomBytes], [false, true, Infinity]);
+  });
+
+  it('adds up the replicas on one file system, also on other threads', () => {
+    const [table, ofWorker] = [new ClaimTable(), new ClaimTable()];
+    ofWorker.share(table.memory);
+    const replica = new Replica(10 * GiB, table);
+    new Replica(10 * GiB, ofWorker, 2);
+    assert.equal(replica.update().roomBytes, 6 * GiB);
+    new Replica(10 * GiB, ofWorker).update({ historyBytes: GiB });
+    replica.otherBytes = 3 * GiB;
+    assert.equal(replica.update().roomBytes, 3 * GiB);
+    assert.equal(table.borrowedBytes(1), GiB);
+  });
+
+  it('has an allowance on a disk of the size that the manual asks for', () => {
+    for (const dataBytes of [MiB, GiB, 30 * GiB, 1000 * GiB]) {
+      const replica = new Replica(leastDiskBytes(dataBytes, 1, GiB));
+      const account = replica.update({ dataBytes, liveBytes: 0, snapshotBytes: 0 });
+      assert(account.roomBytes >= leastAllowanceBytes(GiB) + 128 * MiB, `${dataBytes}`);
+    }
+  });
+});
+
+describe('The pace of the log', () => {
+  /** Writers take what they are allowed, and each snapshot lasts `secondsOf` its number. */
+  function run(secondsOf: (snapshot: number) => number, offeredRate: number) {
+    const replica = new Replica(6 * GiB);
+    const rates: number[] = [];
+    let [count, expectedSeconds] = [0, 20];
+    let taking: { elapsedSeconds: number; freedBytes: number } | undefined;
+    for (let second = 0; second < 600; second += 1) {
+      const { balance, roomBytes } = replica.account;
+      const elapsedSeconds = taking?.elapsedSeconds ?? 0;
+      const timing = { expectedSeconds, elapsedSeconds, transferSeconds: 0 };
+      const rate = Math.min(offeredRate, logBytesPerSecond(balance!, roomBytes, timing));
+      let { logBytes } = replica.files;
+      if (!taking && needsSnapshot(balance!, timing))
+        taking = { elapsedSeconds: 0, freedBytes: logBytes };
+      if (taking && ++taking.elapsedSeconds >= secondsOf(count)) {
+        logBytes -= taking.freedBytes;
+        expectedSeconds = secondsOf(count++);
+        taking = undefined;
+      }
+      assert(replica.update({ logBytes: logBytes + rate, logRate: rate }).roomBytes > 0);
+      rates.push(rate / MiB);
+    }
+    return { rates: rates.slice(100), count };
+  }
+
+  it('is steady when snapshots follow each other, and uses most of the allowance', () => {
+    const { rates } = run(() => 20, 200 * MiB);
+    assert(Math.min(...rates) > 35 && Math.max(...rates) < 57, `${rates}`);
+  });
+
+  it('never stops writes when a snapshot takes three times as long as expected', () => {
+    const { rates } = run((snapshot) => (snapshot % 4 === 3 ? 60 : 20), 200 * MiB);
+    assert(Math.min(...rates) > 0.1);
+  });
+
+  it('slows nobody, and takes no more snapshots than it must, under a load that fits', () => {
+    const { rates, count } = run(() => 20, 15 * MiB);
+    assert.deepEqual([...new Set(rates)], [15]);
+    assert(count <= 7, `${count} snapshots`);
+  });
+});
