@@ -31,7 +31,12 @@ const lagSecondsMin = 0.5;
 const speedSeconds = 20;
 /** Until it has been measured for so long, a follower neither slows writes nor is left behind. */
 const measuredSecondsMin = 2;
-const silentSecondsMax = 3;
+/**
+ * A disk that turns slow would hold writes for half a minute before that average shows it. So a
+ * follower is also left behind once it has lost this much time against one that sustains
+ * `leftShare`: after three seconds if it hangs, and after six at half of that share.
+ */
+const lostSecondsMax = 3;
 /** The lag is steered to this time of the follower's work. Below half of it, nothing is slowed. */
 const targetSeconds = 2;
 const correctionSeconds = 4;
@@ -47,6 +52,7 @@ export class FollowerPace {
   /** Sums over the time in which it has worked at its limit, with less weight for older samples. */
   #bytes = 0;
   #seconds = 0;
+  #lostSeconds = 0;
   #silentSeconds = 0;
 
   /** Bytes per second; undefined until it was measured. */
@@ -69,6 +75,7 @@ export class FollowerPace {
       this.#seconds += seconds;
     }
     this.#silentSeconds = this.isLagging && progressBytes === 0 ? this.#silentSeconds + seconds : 0;
+    this.#countLostTime(sample);
     this.leftBehind = isAtLimit ? this.#judge(offeredRate) : undefined;
     const rate = Math.max(
       Math.min(this.#rateFor(lagBytes), allowedRate),
@@ -77,8 +84,19 @@ export class FollowerPace {
     this.bytesPerSecond = this.leftBehind === undefined ? rate : Number.POSITIVE_INFINITY;
   }
 
+  #countLostTime({ seconds, progressBytes, offeredRate }: FollowerSample): void {
+    const keptUpSeconds = progressBytes / Math.max(1, leftShare * offeredRate);
+    const lostSeconds = this.isLagging ? this.#lostSeconds + seconds - keptUpSeconds : 0;
+    this.#lostSeconds = Math.min(Math.max(0, lostSeconds), lostSecondsMax);
+    if (this.#lostSeconds < lostSecondsMax || this.leftBehind !== undefined) return;
+    // Its speed from before the fault would make the group wait for it again at once.
+    this.#bytes = 0;
+    this.#seconds = 0;
+  }
+
   #judge(offeredRate: number): FollowerPace['leftBehind'] {
-    if (this.#silentSeconds >= silentSecondsMax) return 'silent';
+    if (this.#silentSeconds >= lostSecondsMax) return 'silent';
+    if (this.#lostSeconds >= lostSecondsMax) return 'slow';
     const { speed } = this;
     if (speed === undefined) return this.leftBehind;
     if (speed >= awaitedShare * offeredRate) return undefined;

@@ -207,6 +207,25 @@ describe('The backlog of followers', () => {
     }
   });
 
+  it('leaves one behind within seconds that it has long waited for, when its disk turns slow', () => {
+    const group = Object.assign(new Group(), { speed: 12 * MiB });
+    group.run(100);
+    group.speed = 0.8 * MiB;
+    group.run(7);
+    assert(group.run(60) > 0.99);
+    assert.deepEqual(group.causes, ['slow']);
+  });
+
+  it('goes on waiting for one whose write-backs take its disk for seconds', () => {
+    const group = Object.assign(new Group(), { speed: 8 * MiB });
+    for (let cycle = 0; cycle < 10; cycle += 1) {
+      group.speed = 8 * MiB;
+      group.run(20);
+      group.speed = 0.8 * MiB;
+      assert(group.run(5) < 0.6);
+    }
+  });
+
   it('keeps its last decision between a tenth and a fifth', () => {
     const awaited = Object.assign(new Group(), { speed: 8 * MiB });
     const left = Object.assign(new Group(), { speed: MiB });
