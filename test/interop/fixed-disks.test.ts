@@ -4,10 +4,11 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import { join } from 'node:path';
+import type { ClusterStatus } from '../../src/metadata/status.js';
 import { ClusterUnderTest, runHolt, type ServerUnderTest } from './cluster-under-test.js';
 import { eventually, pause } from './eventually.js';
 import { RespConnection } from './resp-connection.js';
-import { mountSmallDisk, unmountDisk } from './small-disk.js';
+import { mountSmallDisk, resizeDisk, unmountDisk } from './small-disk.js';
 
 const MiB = 1024 * 1024;
 const valueBytes = 32 * 1024;
@@ -143,6 +144,54 @@ describe('Disks of a fixed size', () => {
     await eventually('writes are accepted', async () => (await refused()) === 'OK');
   });
 
+  it('keep slots with their group until the target of a move has space [slow]', async () => {
+    await start(['600m']);
+    await overwrite(60, 60);
+    const target = await cluster.newServer();
+    mountPoints.push(await mountSmallDisk(target, '150m'));
+    await target.startJoining(cluster.server(1));
+    const ask = async (...words: (string | number)[]) =>
+      String(await client.call('HOLT', 'CLUSTER', ...words));
+    await eventually('a group', async () => /revision/.test(await ask('ADD-GROUP', 1)));
+    await eventually('a move', async () => /revision/.test(await ask('MOVE-SLOTS', 2, 0, 16_383)));
+    await eventually('a refusal', () => /not taken keys: MISCONF/.test(cluster.server(1).log));
+    await assertAllThere();
+    assert.equal(await client.call('DEL', '0:0'), 1);
+    acknowledged.delete('0:0');
+
+    await resizeDisk(target.directory, '600m');
+    await eventually('the slots have moved', async () => {
+      const { groups } = JSON.parse(await ask('STATUS')) as ClusterStatus;
+      assert.deepEqual(groups.find(({ group }) => group === 2)?.slots, [[0, 16_383]]);
+      return true;
+    });
+    await overwrite(5, 20);
+    await assertAllThere();
+  });
+
+  it('stop an undo for which they have no space, and let it finish later [slow]', async () => {
+    await start(['600m']);
+    await overwrite(60, 60);
+    const server = cluster.server(1);
+    const backup = join(server.directory, '..', 'backup');
+    assert.equal((await runHolt(['backup', '--connect', server.address, '--to', backup])).code, 0);
+    assert.equal(await client.call('FLUSHALL'), 'OK');
+    assert.equal(await client.call('SET', 'newer', '1'), 'OK');
+    const free = fill(server, 20);
+    const undo = () =>
+      runHolt(['undo', '--from', backup, '--connect', server.baseAddress, '--yes']);
+    const refused = await undo();
+    assert.equal(refused.code, 1);
+    assert.match(refused.stderr, /MISCONF .* make room on the disk/);
+    assert.equal(await client.call('GET', 'newer'), '1');
+    assert.equal(await client.call('DEL', 'newer'), 1);
+
+    free();
+    await eventually('writes', async () => (await client.call('SET', 'newer', '2')) === 'OK');
+    assert.equal((await undo()).code, 0);
+    await assertAllThere();
+  });
+
   describe('whose log has taken the space of the snapshot', () => {
     async function getStuck(): Promise<ServerUnderTest> {
       await start(['200m'], ['--max-segment-file-size', '2mb', '--history-window', '0']);
@@ -175,6 +224,15 @@ describe('Disks of a fixed size', () => {
       await assertRecovered(server);
       await server.stop();
       assert.equal((await runHolt(['verify', '--dir', server.directory])).code, 0);
+    });
+
+    it('recover when the log has taken nearly the last byte, and live.db is not trusted [slow]', async () => {
+      const server = await getStuck();
+      await server.kill9();
+      fs.rmSync(join(server.groupDirectory, 'live.db.marker'));
+      fill(server, 7);
+      await server.start(['--min-free-disk', '64mb']);
+      await assertRecovered(server);
     });
 
     it('never promote a live.db that is not trusted, and recover once it is rebuilt [slow]', async () => {

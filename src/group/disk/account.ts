@@ -65,6 +65,7 @@ export class DiskAccount {
   readonly #gauge = new CapacityGauge();
   #balance: Balance | undefined;
   #isLow = false;
+  #fitsData = true;
   /** The most data that live.db has held at its present size. */
   #mostDataBytes = 0;
   /** What data and logs took when the room ran out; undefined while there is some. */
@@ -101,7 +102,12 @@ export class DiskAccount {
     return Math.round(leastDiskBytes(dataBytes, replicaCount, this.#options.minFreeBytes()));
   }
 
-  /** The data does not fit, so commands that need space are refused. */
+  /** With a short log, the disk would have the space that the data needs. */
+  get fitsData(): boolean {
+    return this.#fitsData;
+  }
+
+  /** The data does not fit or nothing is free, so commands that need space are refused. */
   get isLow(): boolean {
     return this.#isLow;
   }
@@ -147,7 +153,9 @@ export class DiskAccount {
     const plan = planDisk(capacityBytes, total, minFreeBytes);
     this.#balance = { ...plan, reading, own, total, capacityBytes };
     const wasLow = this.#isLow;
-    this.#isLow = minFreeBytes > 0 && this.#judgeLow(this.#balance, minFreeBytes);
+    this.#fitsData = minFreeBytes === 0 || this.#judgeFit(this.#balance, minFreeBytes);
+    const isExhausted = minFreeBytes > 0 && this.#obtainableBytes < floorBytes(minFreeBytes);
+    this.#isLow = isExhausted || !this.#fitsData;
     this.#countReserve(this.#balance);
     if (this.#isLow !== wasLow) this.#options.onLowChange(this.#isLow);
   }
@@ -180,14 +188,13 @@ export class DiskAccount {
     return why && `the disk has no room for it: ${why}`;
   }
 
-  #judgeLow({ allowanceBytes, reading }: Balance, minFreeBytes: number): boolean {
-    if (this.#obtainableBytes < floorBytes(minFreeBytes)) return true;
+  #judgeFit({ allowanceBytes, reading }: Balance, minFreeBytes: number): boolean {
     // live.db keeps its size when keys are deleted. New keys then use its free pages, so they are
     // accepted as long as the log has any room to work in.
     const isFilled = reading.dataBytes >= filledShare * this.#mostDataBytes;
     const leastBytes = leastAllowanceBytes(minFreeBytes) / (isFilled ? 1 : 4);
     // The margin keeps the state from changing with every segment.
-    return allowanceBytes < (this.#isLow ? 1.5 : 1) * leastBytes;
+    return allowanceBytes >= (this.#isLow ? 1.5 : 1) * leastBytes;
   }
 
   /** Only this server's own growth counts, so another program cannot use up the reserve. */

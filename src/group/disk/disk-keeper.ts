@@ -282,8 +282,9 @@ export class DiskKeeper implements LogSpace, Backlog {
     const reason = limits && !isTaking && this.#whySnapshot(limits);
     const hasNoRoom = reason && this.account.whyNoRoomFor(limits.reading.liveBytes) !== undefined;
     const nowMs = clock.monotonicMs();
-    this.#stuckSinceMs =
-      hasNoRoom && !this.account.isLow ? (this.#stuckSinceMs ?? nowMs) : undefined;
+    // The disk may be low only because the log has filled it, as 0.23.2 left it.
+    const isStuck = hasNoRoom && this.account.fitsData;
+    this.#stuckSinceMs = isStuck ? (this.#stuckSinceMs ?? nowMs) : undefined;
     if (this.#stuckSinceMs !== undefined) return onStuck(nowMs - this.#stuckSinceMs);
     if (!reason || hasNoRoom) return;
     if (lastError !== undefined && nowMs - this.#begunAtMs < retryMs) return;
