@@ -195,12 +195,13 @@ export class Monitor {
   /** Only after `attach`. */
   async vitals(): Promise<Vitals> {
     const collected = await this.#collector.collect(true);
-    const { context } = this.#monitored!.proxy;
-    const vitals = ownVitals(collected, context, this.#readiness(), monotonicMs());
+    const { proxy, replicas } = this.#monitored!;
+    const vitals = ownVitals(collected, proxy.context, this.#readiness(), monotonicMs());
     const settings = this.#options.settings();
     const addressOptions = optionsWithAddresses(settings);
     return {
       ...vitals,
+      disk: { ...vitals.disk, isLow: vitals.disk.isLow || replicas.isDiskLow },
       ...(isFoundingPermitted(settings) && { mayFound: true }),
       ...(addressOptions.length > 0 && { addressOptions }),
     };

@@ -170,7 +170,9 @@ export class HostedReplicas {
   }
 
   get isDiskLow(): boolean {
-    return [...this.#replicas.values()].some((replica) => replica.isDiskLow);
+    // A replica that has stopped for lack of space cannot say so itself.
+    const isAwaitingSpace = [...this.#waiting].some((group) => this.#spaceRetryAtMs.has(group));
+    return isAwaitingSpace || [...this.#replicas.values()].some((replica) => replica.isDiskLow);
   }
 
   /** One of the replicas here knows a leader of its group. */
@@ -412,6 +414,7 @@ export class HostedReplicas {
       replica.changeSettings(settings());
       for (const leadership of view.leaderships) replica.onOtherLeadership(leadership);
       replica.onProblems(view.problems);
+      this.#spaceRetryAtMs.delete(group);
       return true;
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;

@@ -122,7 +122,7 @@ describe('Disks of a fixed size', () => {
     const free = fill(follower!, 0);
     await eventually('the status names the server', async () => {
       await overwrite(10, 20);
-      return /The disk is full on server|is down|lacks a replica|behind/.test(await statusText());
+      return /The disk is full on server/.test(await statusText());
     });
     await overwrite(10, 300);
     assert(follower!.isRunning);
