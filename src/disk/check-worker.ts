@@ -9,11 +9,13 @@ import {
   findSnapshotDamage,
   snapshotPath,
 } from '../../sqlite-sm/storage/disk/index.js';
+import { takeBackgroundPriority } from './background-priority.js';
 import type { CheckResult } from './check-thread.js';
 import { unlessHidden } from './files.js';
 
 const memoryBytes = Math.min(os.totalmem(), unlessHidden(process.constrainedMemory) || Infinity);
 
+takeBackgroundPriority();
 parentPort!.on('message', (directory: string) => parentPort!.postMessage(check(directory)));
 
 function check(directory: string): CheckResult {

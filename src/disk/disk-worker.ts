@@ -9,6 +9,7 @@ import {
   type Question,
   serveDisk,
 } from '../../sqlite-sm/storage/disk/index.js';
+import { takeBackgroundPriority } from './background-priority.js';
 import { diskPort } from './disk-port.js';
 import { machineFiles } from './files.js';
 import { collectGarbage } from './garbage.js';
@@ -24,6 +25,8 @@ const timers: MachineTimers = {
 };
 
 const files = { ...machineFiles };
+
+takeBackgroundPriority();
 
 parentPort?.on('message', (message: MessagePort | 'useReflinks') => {
   if (message === 'useReflinks') files.clone ??= new Reflinks().clone;

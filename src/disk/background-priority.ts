@@ -1,0 +1,21 @@
+// Lets commands go first when the processors are saturated
+// (docs/decisions/snapshots.md#throttling).
+
+import os from 'node:os';
+
+/** Such a thread gets about a fifth of the processor time of another, so it cannot starve. */
+const niceness = 7;
+
+/**
+ * For the calling thread. A write passes through several threads and servers, and would otherwise
+ * wait for the time slice of a write-back or a check at each of them.
+ */
+export function takeBackgroundPriority(): void {
+  // Other systems have one priority for the whole process.
+  if (process.platform !== 'linux') return;
+  try {
+    os.setPriority(Math.min(os.getPriority() + niceness, os.constants.priority.PRIORITY_LOW));
+  } catch {
+    // A sandbox may forbid the call. Commands are then slower beside this thread, and no more.
+  }
+}
