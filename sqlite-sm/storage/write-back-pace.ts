@@ -14,8 +14,10 @@
 // Replicas apply the same entries, and all writes are slow while a majority is busy. So their
 // write-backs are staggered: when a load begins, each replica shortens its first interval according
 // to its position in the group. Later intervals have about the same length, which keeps them apart.
+// Snapshots can still bring them into step, so a large write-back also pauses between its parts.
 
 import type { MachineClock, MachineTimers } from '../base/effects.js';
+import { partBytesDefault } from './write-back-parts.js';
 
 /**
  * Size of the entries that a restart would apply again, at most. Each entry counts for a little
@@ -46,6 +48,10 @@ export const waitMsMax = 60_000;
 /** A follower that is awaited is only seconds behind. One that needs longer must still save. */
 const pausedMsMax = 10_000;
 const pauseMs = 50;
+/** Clients hardly notice a part that is quicker than this. */
+const slowPartMs = 50;
+/** A write-back does not pause unless it is this many times as fast as clients write. */
+const leadFactor = 2;
 
 export interface WriteBackLimits {
   readonly unsavedBytesMax: number;
@@ -87,6 +93,8 @@ export interface WriteBackSchedule {
    * @internal Whether a new leader may be unable to commit until this replica's log has caught up.
    */
   isLogAwaited?: () => boolean;
+  /** @internal Whether writes wait, or soon will, for memory or log that a write-back frees. */
+  isUrgent?: () => boolean;
   readonly isImminent: boolean;
   /** Size of the long strings that were written since the last snapshot began, or the start. */
   readonly longBytesSinceSnapshot: number;
@@ -99,6 +107,8 @@ export class WriteBackPace implements WriteBackSchedule {
   isDiskBusy = (): boolean => false;
   /** @internal */
   isLogAwaited = (): boolean => false;
+  /** @internal */
+  isUrgent = (): boolean => false;
   longBytesSinceSnapshot = 0;
   readonly #options: WriteBackPaceOptions;
   readonly #limits: WriteBackLimits;
@@ -119,6 +129,8 @@ export class WriteBackPace implements WriteBackSchedule {
   /** For how long the write-back under way has given way. */
   #pausedMs = 0;
   #cancelPause: (() => void) | undefined;
+  /** When its present part began, and what was unsaved then. */
+  #part = { atMs: 0, unsavedBytes: 0 };
 
   constructor(options: WriteBackPaceOptions, begin: () => void) {
     this.#options = options;
@@ -152,16 +164,46 @@ export class WriteBackPace implements WriteBackSchedule {
     this.#repeatedBytes = 0;
     this.#seenBytes = 0;
     if (this.#bytesBeforeCopy !== undefined) this.#bytesBeforeCopy = 0;
+    this.#onPartBegun();
+  }
+
+  /** Between the parts of a large write-back. */
+  giveWay(goOn: () => void): void {
+    const milliseconds = this.#pauseForClientsMs;
+    if (milliseconds === 0) return this.#giveWayToLeader(goOn);
+    this.#cancelPause = this.#options.timers.after(milliseconds, () => this.#giveWayToLeader(goOn));
   }
 
   /**
-   * Between the parts of a large write-back. A failover makes every replica idle, so write-backs
-   * begin just then, and on a slow disk they would delay the log for which all clients wait.
+   * Scattered changes of short values rewrite the whole file, which takes the disk for many
+   * seconds. A pause as long as the part leaves half of that time to the log.
    */
-  giveWay(goOn: () => void): void {
-    if (this.#pausedMs >= pausedMsMax || !this.isLogAwaited()) return goOn();
-    this.#pausedMs += pauseMs;
-    this.#cancelPause = this.#options.timers.after(pauseMs, () => this.giveWay(goOn));
+  get #pauseForClientsMs(): number {
+    const partMs = this.#options.clock.monotonicMs() - this.#part.atMs;
+    const appliedBytes = this.#unsavedBytes - this.#part.unsavedBytes;
+    if (partMs < slowPartMs || appliedBytes === 0) return 0;
+    if (this.isRecovering() || this.isUrgent()) return 0;
+    const share = Math.max(0, 1 - (leadFactor * appliedBytes) / partBytesDefault);
+    // A part may have taken long only because the disk hung.
+    return Math.ceil(share * Math.min(partMs, this.#limits.lookMs));
+  }
+
+  /**
+   * A failover makes every replica idle, so write-backs begin just then, and on a slow disk they
+   * would delay the log for which all clients wait.
+   */
+  #giveWayToLeader(goOn: () => void): void {
+    if (this.#pausedMs < pausedMsMax && this.isLogAwaited()) {
+      this.#pausedMs += pauseMs;
+      this.#cancelPause = this.#options.timers.after(pauseMs, () => this.#giveWayToLeader(goOn));
+      return;
+    }
+    this.#onPartBegun();
+    goOn();
+  }
+
+  #onPartBegun(): void {
+    this.#part = { atMs: this.#options.clock.monotonicMs(), unsavedBytes: this.#unsavedBytes };
   }
 
   /** A snapshot is about to be taken, or was installed. */

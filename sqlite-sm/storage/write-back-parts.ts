@@ -32,6 +32,7 @@ export class WriteBackParts {
   readonly #onSynced: () => void;
   #byteLength = 0;
   #isSyncing = false;
+  #isGivingWay = false;
 
   /** `giveWay` calls back when the next part may follow, which is usually at once. */
   constructor(disk: Disk, size: WriteBackSize, giveWay: GiveWay, onSynced: () => void) {
@@ -48,9 +49,12 @@ export class WriteBackParts {
     return this.#isSyncing;
   }
 
-  /** The disk is behind. Only rows that are about to change should be written until `onSynced`. */
+  /**
+   * The disk is behind, or is left to the log. Only rows that are about to change should be written
+   * until `onSynced`.
+   */
   get isFull(): boolean {
-    return this.#isSyncing && this.#byteLength >= this.#partBytes;
+    return this.#isGivingWay || (this.#isSyncing && this.#byteLength >= this.#partBytes);
   }
 
   onWritten(byteLength: number): void {
@@ -62,11 +66,13 @@ export class WriteBackParts {
     if (this.#byteLength < this.#partBytes) return;
     this.#byteLength = 0;
     this.#isSyncing = true;
-    this.#disk.commitPart!(() =>
+    this.#disk.commitPart!(() => {
+      this.#isGivingWay = true;
       this.#giveWay(() => {
+        this.#isGivingWay = false;
         this.#isSyncing = false;
         this.#onSynced();
-      }),
-    );
+      });
+    });
   }
 }

@@ -22,6 +22,31 @@ describe('The pace of write-backs', () => {
     assert.equal(timers.pending, 0, 'There is nothing more to write');
   });
 
+  it('pauses after a slow part for clients, unless it would fall behind or is awaited', () => {
+    const pauseAfter = (partMs: number, appliedBytes: number, isUrgent = false): number => {
+      const timers = new ManualTimers();
+      const clock = { monotonicMs: () => timers.nowMs };
+      const pace = new WriteBackPace({ clock, timers, random: Math.random }, () => {});
+      pace.isUrgent = () => isUrgent;
+      pace.onBegun();
+      if (appliedBytes > 0) pace.onApplied(appliedBytes - 256);
+      timers.nowMs = partMs;
+      let hasGoneOn = false;
+      pace.giveWay(() => {
+        hasGoneOn = true;
+      });
+      while (!hasGoneOn) timers.fire();
+      return timers.nowMs - partMs;
+    };
+    const MiB = 1024 * 1024;
+    assert.equal(pauseAfter(200, 1000), 200);
+    assert.equal(pauseAfter(200, MiB), 100);
+    assert.equal(pauseAfter(200, 2 * MiB), 0);
+    assert.equal(pauseAfter(200, 0), 0);
+    assert.equal(pauseAfter(20, 1000), 0);
+    assert.equal(pauseAfter(200, 1000, true), 0);
+  });
+
   it('waits four times as long while a start applies the log, and no longer afterwards', () => {
     const timers = new ManualTimers();
     const limits = { unsavedBytesMax: 10_000, waitMsMax: 60_000, lookMs: 1000 };

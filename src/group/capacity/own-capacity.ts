@@ -59,6 +59,12 @@ export class OwnCapacity {
     this.#row = undefined;
   }
 
+  /** The log or the memory is at its limit, which only a write-back can relieve. */
+  get awaitsWriteBack(): boolean {
+    const { limitBytes, neededBytes, usedBytes } = memoryBudget;
+    return this.keeper.isHurried || usedBytes > Math.max(limitBytes, neededBytes);
+  }
+
   /** The facts about this server's memory that the leader of the group has to know. */
   get memoryUse(): MemoryUse {
     const { limitBytes, neededBytes } = memoryBudget;

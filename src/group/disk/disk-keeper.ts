@@ -170,6 +170,11 @@ export class DiskKeeper implements LogSpace, Backlog {
     return limits !== undefined && isPastSoftLimit(limits);
   }
 
+  /** The log grows almost as fast as it may, so writes depend on the speed of snapshots. */
+  get isHurried(): boolean {
+    return this.bytesPerSecond <= hurryFactor * this.#logRate;
+  }
+
   onSnapshotTaken(bytes: number, milliseconds: number): void {
     const { limits } = this.account;
     const beforeSeconds = limits === undefined ? 0 : this.#timingOf(limits).expectedSeconds;
@@ -278,7 +283,7 @@ export class DiskKeeper implements LogSpace, Backlog {
     const { limits } = this.account;
     const { machine, clock } = this.#options;
     const { isTaking, lastError } = node.snapshotStatus;
-    if (isTaking && this.bytesPerSecond <= hurryFactor * this.#logRate) machine.hurrySnapshot();
+    if (isTaking && this.isHurried) machine.hurrySnapshot();
     const reason = limits && !isTaking && this.#whySnapshot(limits);
     const hasNoRoom = reason && this.account.whyNoRoomFor(limits.reading.liveBytes) !== undefined;
     const nowMs = clock.monotonicMs();

@@ -289,6 +289,7 @@ function withRaft(parts: ReturnType<typeof withPort>) {
     postponesPeriodicSnapshot: (logBytes, ageMs) => postponement.whenDueByAge(logBytes, ageMs),
   });
   machine.writeBacks.isDiskBusy = () => ownCapacity.keeper.isPastSoftLimit || node.isLogBehind;
+  machine.writeBacks.isUrgent = () => ownCapacity.awaitsWriteBack || machine.awaitsWriteBack;
   machine.writeBacks.isLogAwaited = () => node.lacksLeadersEntries;
   repair.attach({ node, machine, usable });
   // The node has read their manifests. They must not be sent to followers.
