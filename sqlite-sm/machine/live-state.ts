@@ -129,8 +129,10 @@ export class LiveState {
       },
       fail: (error) => this.fail(error, 'read live.db'),
     });
-    this.#pace = new WriteBackPace({ clock, timers, random: options.random, limits }, () =>
-      this.save(),
+    const changedBytesMax = () => this.valueMemory.changedBytesMax;
+    this.#pace = new WriteBackPace(
+      { clock, timers, random: options.random, limits, changedBytesMax },
+      () => this.save(),
     );
     this.#writeBack = this.#makeWriteBack();
     this.accesses = new AccessClock(options.random);

@@ -6,7 +6,7 @@
 // (https://en.wikipedia.org/wiki/Page_replacement_algorithm#Clock).
 //
 // Only values that live.db has unchanged may be dropped. When there are none, the next write-back
-// begins.
+// begins. For long strings it begins earlier (`changedBytesMax`).
 
 import type { MachineClock, MachineTimers } from '../base/effects.js';
 import { stringType } from '../base/type-codes.js';
@@ -128,6 +128,8 @@ const batchBytesMin = 6 * 1024 * 1024;
 export const excessBatchesMax = { forWrites: 4, forEntries: 6 };
 /** A start after a crash reads the collections whose ranges were not stored yet. */
 const unsavedRangesMax = 256;
+/** Smaller write-backs would rewrite the same pages of the keys again and again. */
+const changedBytesMin = 64 * 1024 * 1024;
 
 export class ValueMemory {
   readonly #options: ValueMemoryOptions;
@@ -172,6 +174,18 @@ export class ValueMemory {
   get freeBytes(): number {
     const { limitBytes, usedBytes } = this.#options.budget;
     return Math.max(0, limitBytes - usedBytes);
+  }
+
+  /**
+   * When changed values take this much, they should be written back. The other half of the memory
+   * then takes what clients write meanwhile. If the write-back began only when memory is full of
+   * changes, they would be slowed for as long as it lasts.
+   */
+  get changedBytesMax(): number {
+    if (this.#coldBytes === 0) return Number.POSITIVE_INFINITY;
+    const { limitBytes, neededBytes, dataBytes } = this.#options.budget;
+    const ownShare = this.#use.dataBytes / Math.max(1, dataBytes);
+    return Math.max(changedBytesMin, (ownShare * (limitBytes - neededBytes)) / 2);
   }
 
   /** How far changed collections and their rows are beyond the limit, in batches. */

@@ -76,6 +76,8 @@ export interface WriteBackPaceOptions {
   readonly timers: MachineTimers;
   readonly random: () => number;
   readonly limits?: WriteBackLimits | undefined;
+  /** A write-back is also due when long strings of this size have changed, counting each once. */
+  readonly changedBytesMax?: () => number;
 }
 
 /** What the owner of a state machine uses to coordinate write-backs with its own work. */
@@ -229,6 +231,12 @@ export class WriteBackPace implements WriteBackSchedule {
 
   /** A write-back is due at 1. */
   get #progress(): number {
+    const changedBytesMax = this.#options.changedBytesMax?.() ?? Number.POSITIVE_INFINITY;
+    const ofMemory = (this.#longBytes - this.#repeatedBytes) / (this.#share * changedBytesMax);
+    return Math.max(this.#progressOfLog, ofMemory);
+  }
+
+  get #progressOfLog(): number {
     const { unsavedBytesMax } = this.#limits;
     if (this.#bytesBeforeCopy !== undefined) {
       return (this.#countedBytes - this.#bytesBeforeCopy) / (copyShare * unsavedBytesMax);

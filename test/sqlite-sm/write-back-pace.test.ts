@@ -47,6 +47,23 @@ describe('The pace of write-backs', () => {
     assert.equal(pauseAfter(200, 1000, true), 0);
   });
 
+  it('begins when changed long strings take their share of memory, counting each once', () => {
+    const entriesUntilBegun = (repeatedBytes: number): number => {
+      const timers = new ManualTimers();
+      const options = { clock: timers, timers, random: () => 1, changedBytesMax: () => 100_000 };
+      let hasBegun = false;
+      const pace = new WriteBackPace(options, () => {
+        hasBegun = true;
+      });
+      pace.isDiskBusy = () => true;
+      let entries = 0;
+      for (; !hasBegun; entries++) pace.onApplied(10_000, { bytes: 10_000, repeatedBytes });
+      return entries;
+    };
+    assert.equal(entriesUntilBegun(0), 10);
+    assert.equal(entriesUntilBegun(5000), 20);
+  });
+
   it('waits four times as long while a start applies the log, and no longer afterwards', () => {
     const timers = new ManualTimers();
     const limits = { unsavedBytesMax: 10_000, waitMsMax: 60_000, lookMs: 1000 };
