@@ -13,6 +13,7 @@ import { takeBackgroundPriority } from './background-priority.js';
 import { diskPort } from './disk-port.js';
 import { machineFiles } from './files.js';
 import { collectGarbage } from './garbage.js';
+import { onePerTurn } from './one-per-turn.js';
 import { Reflinks } from './reflinks.js';
 
 const timers: MachineTimers = {
@@ -38,5 +39,5 @@ function serve(port: MessagePort): void {
     port.on('close', () => onEnd(new Error('its owner is gone')));
   };
   const effects = { files, timers, clock: nodeClock, collectGarbage };
-  serveDisk(diskPort<Answer, Question>(port, watchEnd), effects);
+  serveDisk(onePerTurn(diskPort<Answer, Question>(port, watchEnd)), effects);
 }
