@@ -3,8 +3,11 @@
 
 import os from 'node:os';
 
-/** Such a thread gets about a fifth of the processor time of another, so it cannot starve. */
-const niceness = 7;
+/**
+ * Such a thread gets about half of the processor time of another. With much less, snapshots fall
+ * behind while clients write fast, and clients then have to be slowed all the more.
+ */
+const niceness = 3;
 
 /**
  * For the calling thread. A write passes through several threads and servers, and would otherwise

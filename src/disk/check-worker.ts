@@ -14,6 +14,11 @@ import type { CheckResult } from './check-thread.js';
 import { unlessHidden } from './files.js';
 
 const memoryBytes = Math.min(os.totalmem(), unlessHidden(process.constrainedMemory) || Infinity);
+/**
+ * A larger file may leave the page cache before SQLite's check has read it backwards, because the
+ * server's other files and other programs need the memory. A check of seconds then takes a minute.
+ */
+const backwardBytesMax = Math.min(256 * 1024 * 1024, memoryBytes / 4);
 
 takeBackgroundPriority();
 parentPort!.on('message', (directory: string) => parentPort!.postMessage(check(directory)));
@@ -31,8 +36,7 @@ function findDamage(directory: string): string | undefined {
   const path = snapshotPath(directory);
   readIntoPageCache(path);
   const size = fs.statSync(path, { throwIfNoEntry: false })?.size ?? 0;
-  // The server and its other files need most of the memory.
-  if (size <= memoryBytes / 4) return findSnapshotDamage(directory);
+  if (size <= backwardBytesMax) return findSnapshotDamage(directory);
   const descriptor = fs.openSync(path, 'r');
   try {
     return findLargeSnapshotDamage(directory, {

@@ -1,4 +1,4 @@
-// Checks the structure of a database that is larger than the page cache.
+// Checks the structure of a database that may not stay in the page cache.
 //
 // SQLite's check visits the pages of a b-tree backwards, where the kernel does not read ahead. On a
 // cloud disk that takes minutes for each gigabyte. So here it skips the tails of strings and

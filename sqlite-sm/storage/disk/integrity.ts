@@ -23,7 +23,7 @@ export function findSnapshotDamage(directory: string): string | undefined {
   return findDamage(directory, checkWhole);
 }
 
-/** As `findSnapshotDamage`, but faster if `file`, the database, does not fit the page cache. */
+/** As `findSnapshotDamage`, but faster if `file`, the database, is not in the page cache. */
 export function findLargeSnapshotDamage(directory: string, file: ReadableFile): string | undefined {
   return findDamage(directory, (database) =>
     hasStringTails(database) ? checkForwards(database, file) : checkWhole(database),

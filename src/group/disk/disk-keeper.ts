@@ -89,6 +89,8 @@ const retryMs = 5000;
  * The times of snapshots vary threefold, so one quick snapshot lowers the estimate only this far.
  */
 const keptTimeShare = 0.9;
+/** The same for an assumed time, which would otherwise slow writes for the next ten snapshots. */
+const keptAssumptionShare = 0.5;
 const rateSeconds = 2;
 /** A copy yields to clients until the log comes this close to the rate at which they are slowed. */
 const hurryFactor = 1.25;
@@ -176,9 +178,20 @@ export class DiskKeeper implements LogSpace, Backlog {
   }
 
   onSnapshotTaken(bytes: number, milliseconds: number): void {
-    const { limits } = this.account;
-    const beforeSeconds = limits === undefined ? 0 : this.#timingOf(limits).expectedSeconds;
-    this.#timed = { seconds: Math.max(milliseconds / 1000, keptTimeShare * beforeSeconds), bytes };
+    const databaseBytes = this.account.limits?.own.databaseBytes ?? bytes;
+    const timedSeconds = this.#timedSecondsFor(databaseBytes);
+    const keptSeconds =
+      timedSeconds === undefined
+        ? keptAssumptionShare * assumedSnapshotSeconds(databaseBytes)
+        : keptTimeShare * timedSeconds;
+    this.#timed = { seconds: Math.max(milliseconds / 1000, keptSeconds), bytes };
+  }
+
+  /** A time says little about a database that has grown or shrunk much since. */
+  #timedSecondsFor(databaseBytes: number): number | undefined {
+    if (this.#timed === undefined) return undefined;
+    const ratio = databaseBytes / this.#timed.bytes;
+    return ratio > 1 / 2 && ratio < 2 ? this.#timed.seconds : undefined;
   }
 
   #hasLessRoomThan(share: number): boolean {
@@ -250,12 +263,10 @@ export class DiskKeeper implements LogSpace, Backlog {
 
   #timingOf({ own }: Balance): SnapshotTiming {
     const { node, followers } = this.#parts!;
-    const timed = this.#timed;
-    // A time says little about a database that has grown or shrunk much since.
-    const ratio = timed === undefined ? 0 : own.databaseBytes / timed.bytes;
-    const isComparable = timed !== undefined && ratio > 1 / 2 && ratio < 2;
+    const { databaseBytes } = own;
     return {
-      expectedSeconds: isComparable ? timed.seconds : assumedSnapshotSeconds(own.databaseBytes),
+      expectedSeconds:
+        this.#timedSecondsFor(databaseBytes) ?? assumedSnapshotSeconds(databaseBytes),
       elapsedSeconds: (node.snapshotStatus.takingMs ?? 0) / 1000,
       transferSeconds: followers.transferSeconds,
     };

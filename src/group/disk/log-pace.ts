@@ -23,7 +23,7 @@ const earlyShare = 0.65;
 /** The share of the allowance for the time of one snapshot. */
 const cycleShare = 0.55;
 /** The room is to last this much longer than expected. If it does not, the rate falls gradually. */
-const lateShare = 0.4;
+const lateShare = 0.7;
 /** Until one was timed: a write-back, a copy and a check, beside a heavy load. */
 const assumedBytesPerSecond = 28 * 1024 * 1024;
 

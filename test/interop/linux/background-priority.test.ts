@@ -16,7 +16,7 @@ describe('The priority of a background thread', () => {
     );
     const [inThread] = await once(worker, 'message');
     await worker.terminate();
-    assert.equal(inThread, Math.min(before + 7, os.constants.priority.PRIORITY_LOW));
+    assert.equal(inThread, Math.min(before + 3, os.constants.priority.PRIORITY_LOW));
     assert.equal(os.getPriority(), before);
   });
 });
