@@ -7,7 +7,7 @@
 // the whole file in order takes seconds.
 
 import { Buffer } from 'node:buffer';
-import type { MachineClock, MachineFile } from '../../base/effects.js';
+import type { MachineFile } from '../../base/effects.js';
 
 const MiB = 1024 * 1024;
 const sliceBytes = 4 * MiB;
@@ -15,11 +15,8 @@ const sliceBytes = 4 * MiB;
 const changedShareMin = 1 / 16;
 /** Even scattered reads of a smaller file take only a moment. */
 const fileBytesMin = 64 * MiB;
-/** Pages are not evicted for being idle within this time. */
-const pauseMs = 20_000;
 
 export interface CacheWarmerOptions {
-  readonly clock: MachineClock;
   /** A larger file would push itself out of the cache. */
   readonly fileBytesMax: number;
   /** Reads `file`. Does not call `done` if the file has been closed or replaced meanwhile. */
@@ -29,8 +26,7 @@ export interface CacheWarmerOptions {
 export class CacheWarmer {
   readonly #options: CacheWarmerOptions;
   #changedBytes = 0;
-  /** Infinite while the file is being read. */
-  #notBeforeMs = Number.NEGATIVE_INFINITY;
+  #isReading = false;
 
   constructor(options: CacheWarmerOptions) {
     this.#options = options;
@@ -38,20 +34,20 @@ export class CacheWarmer {
 
   /** A write-back begins, which changes pages of about this size. */
   onWriteBack(changedBytes: number, fileBytes: number): void {
-    const { clock, fileBytesMax, read } = this.#options;
+    const { fileBytesMax, read } = this.#options;
     this.#changedBytes += changedBytes;
     if (fileBytes < fileBytesMin || fileBytes > fileBytesMax) return;
     if (this.#changedBytes < changedShareMin * fileBytes) return;
-    if (clock.monotonicMs() < this.#notBeforeMs) return;
+    if (this.#isReading) return;
     this.#changedBytes = 0;
-    this.#notBeforeMs = Number.POSITIVE_INFINITY;
+    this.#isReading = true;
     const slice = Buffer.allocUnsafeSlow(sliceBytes);
     const readFrom = (position: number): void =>
       read(slice.subarray(0, Math.min(sliceBytes, fileBytes - position)), position, (error) => {
         // If a read fails, SQLite finds out whether that matters.
         const next = position + sliceBytes;
         if (error === undefined && next < fileBytes) readFrom(next);
-        else this.#notBeforeMs = clock.monotonicMs() + pauseMs;
+        else this.#isReading = false;
       });
     readFrom(0);
   }

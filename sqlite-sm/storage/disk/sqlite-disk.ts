@@ -472,10 +472,8 @@ export class SqliteDisk implements Disk {
   }
 
   #makeWarmer(): CacheWarmer {
-    const { clock, warmedBytesMax = 0 } = this.#options;
     return new CacheWarmer({
-      clock,
-      fileBytesMax: warmedBytesMax,
+      fileBytesMax: this.#options.warmedBytesMax ?? 0,
       read: (target, position, done) => {
         this.#operationsUnderWay += 1;
         this.#store.live.file.read(target, position, (error) => {
