@@ -18,7 +18,8 @@ export function takeBackgroundPriority(): void {
   if (process.platform !== 'linux') return;
   try {
     os.setPriority(Math.min(os.getPriority() + niceness, os.constants.priority.PRIORITY_LOW));
-  } catch {
+  } catch (error) {
     // A sandbox may forbid the call. Commands are then slower beside this thread, and no more.
+    if ((error as NodeJS.ErrnoException).code !== 'ERR_SYSTEM_ERROR') throw error;
   }
 }
