@@ -25,7 +25,7 @@ const cycleShare = 0.55;
 /** The room is to last this much longer than expected. If it does not, the rate falls gradually. */
 const lateShare = 0.7;
 /** Until one was timed: a write-back, a copy and a check, beside a heavy load. */
-const assumedBytesPerSecond = 28 * 1024 * 1024;
+const assumedBytesPerSecond = 40 * 1024 * 1024;
 
 export function assumedSnapshotSeconds(databaseBytes: number): number {
   return 1 + databaseBytes / assumedBytesPerSecond;
