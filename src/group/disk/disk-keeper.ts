@@ -178,11 +178,11 @@ export class DiskKeeper implements LogSpace, Backlog {
   }
 
   onSnapshotTaken(bytes: number, milliseconds: number): void {
-    const databaseBytes = this.account.limits?.own.databaseBytes ?? bytes;
-    const timedSeconds = this.#timedSecondsFor(databaseBytes);
+    const { limits } = this.account;
+    const timedSeconds = this.#timedSecondsFor(limits?.own.databaseBytes ?? bytes);
     const keptSeconds =
       timedSeconds === undefined
-        ? keptAssumptionShare * assumedSnapshotSeconds(databaseBytes)
+        ? keptAssumptionShare * (limits === undefined ? 0 : assumedSnapshotSeconds(limits))
         : keptTimeShare * timedSeconds;
     this.#timed = { seconds: Math.max(milliseconds / 1000, keptSeconds), bytes };
   }
@@ -261,12 +261,11 @@ export class DiskKeeper implements LogSpace, Backlog {
     };
   }
 
-  #timingOf({ own }: Balance): SnapshotTiming {
+  #timingOf(balance: Balance): SnapshotTiming {
     const { node, followers } = this.#parts!;
-    const { databaseBytes } = own;
     return {
       expectedSeconds:
-        this.#timedSecondsFor(databaseBytes) ?? assumedSnapshotSeconds(databaseBytes),
+        this.#timedSecondsFor(balance.own.databaseBytes) ?? assumedSnapshotSeconds(balance),
       elapsedSeconds: (node.snapshotStatus.takingMs ?? 0) / 1000,
       transferSeconds: followers.transferSeconds,
     };

@@ -27,8 +27,9 @@ const lateShare = 0.7;
 /** Until one was timed: a write-back, a copy and a check, beside a heavy load. */
 const assumedBytesPerSecond = 40 * 1024 * 1024;
 
-export function assumedSnapshotSeconds(databaseBytes: number): number {
-  return 1 + databaseBytes / assumedBytesPerSecond;
+/** The groups of a server share the threads for snapshots, and often begin theirs together. */
+export function assumedSnapshotSeconds({ total }: Balance): number {
+  return 1 + total.databaseBytes / assumedBytesPerSecond;
 }
 
 export function isPastSoftLimit({ total, allowanceBytes }: Balance): boolean {
