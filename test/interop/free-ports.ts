@@ -27,6 +27,8 @@ assert(
   'HOLT_TEST_PORTS is a range of 600 ports or more, as in 22000-22900',
 );
 const busPortOffset = 10_000;
+/** `holt start` takes this port for its dashboard, before a later server can bind it. */
+const dashboardOffset = 2000;
 /** Browsers and `fetch` refuse to connect to these: "bad ports" in the Fetch Standard, from 1024. */
 const badPorts = new Set([
   1719, 1720, 1723, 2049, 3659, 4045, 4190, 5060, 5061, 6000, 6566, 6665, 6666, 6667, 6668, 6669,
@@ -45,11 +47,11 @@ export async function freeBasePorts(
   const found: number[] = [];
   while (found.length < count) {
     const base = randomInt(basePortMin, basePortMax);
-    if (
-      badPorts.has(base) ||
-      [...taken, ...found].some((other) => Math.abs(other - base) <= replicas)
-    )
-      continue;
+    const overlaps = (other: number): boolean => {
+      const distance = Math.abs(other - base);
+      return distance <= replicas || Math.abs(distance - dashboardOffset) <= replicas;
+    };
+    if (badPorts.has(base) || [...taken, ...found].some(overlaps)) continue;
     const clientPorts = Array.from({ length: replicas + 1 }, (_, at) => base + at);
     const ports = clientPorts.flatMap((port) => [port, port + busPortOffset]);
     const isFree = await Promise.all(ports.map(isPortFree));
