@@ -48,6 +48,8 @@ interface Follower {
 
 /** A long command or a large value can make any follower seem silent for a moment. */
 const toldAfterSeconds = 5;
+/** A new leader may hear a voter with a low disk first. The others get this long to answer. */
+const firstAnswerSeconds = 2;
 
 export class FollowerBacklog implements Backlog {
   readonly name = 'followers';
@@ -59,6 +61,7 @@ export class FollowerBacklog implements Backlog {
   readonly #options: FollowerBacklogOptions;
   #followers = new Map<ReplicaId, Follower>();
   #offered = new OfferedRate();
+  #ledSeconds = 0;
   #last: { readonly atMs: number; readonly bytes: number; readonly delayedMs: number } | undefined;
 
   constructor(options: FollowerBacklogOptions) {
@@ -101,6 +104,7 @@ export class FollowerBacklog implements Backlog {
     const now = { atMs: clock.monotonicMs(), bytes: node.proposedBytes, delayedMs: delayedMs() };
     this.#last = now;
     const seconds = last === undefined ? 0 : (now.atMs - last.atMs) / 1000;
+    this.#ledSeconds += seconds;
     if (last !== undefined && seconds > 0) {
       const speed = this.#followers.get(this.slowest ?? '')?.pace.speed ?? 0;
       const isDelayed = now.delayedMs > last.delayedMs;
@@ -113,6 +117,7 @@ export class FollowerBacklog implements Backlog {
   #forget(): void {
     if (this.#last === undefined) return;
     this.#last = undefined;
+    this.#ledSeconds = 0;
     this.#followers.clear();
     this.#offered = new OfferedRate();
     this.#decide();
@@ -173,7 +178,9 @@ export class FollowerBacklog implements Backlog {
       .filter(({ isHeard }) => isHeard)
       .sort((one, other) => byDisk(one, other) || byRate(one, other))[neededCount - 1];
     if (needed !== undefined) limits.push({ progress: needed, rate: allowedRateOf(needed) });
-    const isShort = needed !== undefined && diskOf(needed) !== 'ok';
+    const areAllKnown =
+      this.#ledSeconds >= firstAnswerSeconds || voters.every(({ isHeard }) => isHeard);
+    const isShort = areAllKnown && needed !== undefined && diskOf(needed) !== 'ok';
     this.shortVoter = isShort
       ? { replicaId: needed.replicaId, isFull: diskOf(needed) === 'full' }
       : undefined;

@@ -124,6 +124,8 @@ class Group {
   offeredRate = 16 * MiB;
   speed = Infinity;
   isVoter = true;
+  isHeard = true;
+  isLeading = true;
   reports: (BacklogReport | undefined)[] = [undefined, undefined];
   writtenBytes = 0;
   matchIndex = 0;
@@ -142,10 +144,11 @@ class Group {
           return group.writtenBytes;
         },
         get followers(): FollowerProgress[] {
+          if (!group.isLeading) return [];
           return [group.writtenBytes, group.matchIndex].map((matchIndex, at) => ({
             replicaId: ['fast', 'other'][at]!,
             isVoter: at === 0 || group.isVoter,
-            isHeard: true,
+            isHeard: at === 0 || group.isHeard,
             matchIndex,
             transfer: undefined,
             backlog: group.reports[at],
@@ -269,5 +272,17 @@ describe('The backlog of followers', () => {
     assert.equal(shortOf(report('ok'), report('full')), undefined);
     assert.deepEqual(shortOf(report('full'), report('low')), { replicaId: 'other', isFull: false });
     assert.equal(shortOf(report('full'), report('full'))?.isFull, true);
+  });
+
+  it('lets the other voters answer a new leader before it depends on a low disk', () => {
+    const group = new Group();
+    group.isLeading = false;
+    group.run(1);
+    const low = { appliedIndex: undefined, logBytesPerSecond: Infinity, disk: 'low' };
+    Object.assign(group, { isLeading: true, isHeard: false, reports: [low, undefined] });
+    group.run(1);
+    assert.equal(group.backlog.shortVoter?.replicaId, undefined);
+    group.run(2);
+    assert.equal(group.backlog.shortVoter?.replicaId, 'fast');
   });
 });
