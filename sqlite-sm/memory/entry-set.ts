@@ -9,11 +9,16 @@ const bitsOfWord = 32;
 /** Filled and copied from between two yields: most sets are small, and many are empty. */
 const entriesOfPiece = new Uint32Array(pieceLength);
 
+/** The number of the piece in which `inPieces` yields this entry. */
+export function pieceOf(entry: number): number {
+  return Math.floor(entry / pieceLength);
+}
+
 export class EntrySet {
   readonly #pieces: (Uint32Array | undefined)[] = [];
 
   add(entry: number): void {
-    const at = Math.floor(entry / pieceLength);
+    const at = pieceOf(entry);
     let words = this.#pieces[at];
     if (words === undefined) {
       words = new Uint32Array(pieceLength / bitsOfWord);
@@ -25,7 +30,7 @@ export class EntrySet {
 
   /** @internal */
   has(entry: number): boolean {
-    const word = this.#pieces[Math.floor(entry / pieceLength)]?.[(entry % pieceLength) >>> 5] ?? 0;
+    const word = this.#pieces[pieceOf(entry)]?.[(entry % pieceLength) >>> 5] ?? 0;
     return (word & (1 << (entry & 31))) !== 0;
   }
 

@@ -50,6 +50,11 @@ const pausedMsMax = 10_000;
 const pauseMs = 50;
 /** Clients hardly notice a part that is quicker than this. */
 const slowPartMs = 50;
+/**
+ * How many times as long as a part its pause may be. With a third of the time for each, three
+ * replicas whose write-backs are in step cost about as much as one without pauses.
+ */
+const pausePerPart = 2;
 /** A write-back does not pause unless it is this many times as fast as clients write. */
 const leadFactor = 2;
 
@@ -178,7 +183,7 @@ export class WriteBackPace implements WriteBackSchedule {
 
   /**
    * Scattered changes of short values rewrite the whole file, which takes the disk for many
-   * seconds. A pause as long as the part leaves half of that time to the log.
+   * seconds. The pauses leave most of that time to the log.
    */
   get #pauseForClientsMs(): number {
     const partMs = this.#options.clock.monotonicMs() - this.#part.atMs;
@@ -187,7 +192,7 @@ export class WriteBackPace implements WriteBackSchedule {
     if (this.isRecovering() || this.isUrgent()) return 0;
     const share = Math.max(0, 1 - (leadFactor * appliedBytes) / partBytesDefault);
     // A part may have taken long only because the disk hung.
-    return Math.ceil(share * Math.min(partMs, this.#limits.lookMs));
+    return Math.ceil(share * pausePerPart * Math.min(partMs, this.#limits.lookMs));
   }
 
   /**

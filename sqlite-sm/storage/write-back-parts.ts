@@ -44,6 +44,11 @@ export class WriteBackParts {
     this.#onSynced = onSynced;
   }
 
+  /** It is written in parts. */
+  get isLarge(): boolean {
+    return Number.isFinite(this.#partBytes);
+  }
+
   /** The last commit waits for this, so that no snapshot begins before a failed sync is known. */
   get isSyncing(): boolean {
     return this.#isSyncing;

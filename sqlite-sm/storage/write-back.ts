@@ -45,6 +45,7 @@ import {
 } from './disk/row-codec.js';
 import { RowPacker } from './disk/row-packer.js';
 import { ElementLog } from './element-log.js';
+import { HeldRows } from './held-rows.js';
 import type { LongChanges } from './write-back-pace.js';
 import { type GiveWay, partBytesDefault, WriteBackParts } from './write-back-parts.js';
 
@@ -115,6 +116,7 @@ export class WriteBack implements ChangeLog {
   /** Some rows were not handed over yet. */
   #isHandingOver = false;
   #rows: RowPacker;
+  #held = new HeldRows();
   /** Empty slices that the disk has done with. */
   #idleSlices: RowPacker[] = [];
   /** Slices that were sent since the start. */
@@ -147,7 +149,7 @@ export class WriteBack implements ChangeLog {
     this.counter.onKey(keys.entries.id(entry));
     let info = keys.entries.info(entry);
     if (info & this.#pendingFlag) {
-      this.#handOver(keys, entry);
+      this.#handOver(keys, entry, this.#parts?.isLarge ? this.#held : undefined);
       info = keys.entries.info(entry);
     }
     const valueLength = keys.entries.valueLength(entry);
@@ -240,6 +242,7 @@ export class WriteBack implements ChangeLog {
     this.#slicesOnTheWay = 0;
     this.#parts = undefined;
     this.#rows = this.#newSlice();
+    this.#held = new HeldRows();
     this.#onCommitted = undefined;
   }
 
@@ -264,6 +267,9 @@ export class WriteBack implements ChangeLog {
       if (range === undefined) return this.#endHandingOver();
       if (range.next === range.entries.length) {
         this.#range = this.#ranges.next().value;
+        for (const rows of this.#held.takeNear(range.keys, range.entries[0] as number)) {
+          this.#options.disk.write(rows, this.#sliceOnTheWay(rows.length));
+        }
         // Also when it is empty, because commands have handed over all keys of this range. Passing
         // over millions of them takes time, too, and clients get their turn between two slices.
         this.#send();
@@ -277,6 +283,7 @@ export class WriteBack implements ChangeLog {
   }
 
   #endHandingOver(): void {
+    assert(this.#held.isEmpty, 'Every row that was held back has left with its range');
     if (!this.#rows.isEmpty) this.#send();
     this.#isHandingOver = false;
     this.#pendingFlag = 0;
@@ -297,7 +304,8 @@ export class WriteBack implements ChangeLog {
     onCommitted?.();
   }
 
-  #handOver(keys: Keys, entry: number): void {
+  /** With `held`, the row may wait there until its range has its turn. */
+  #handOver(keys: Keys, entry: number, held?: HeldRows): void {
     const { entries } = keys;
     const info = entries.info(entry);
     const isValueNew = (info & valueChangedFlag) !== 0 && !(info & valueInFileFlag);
@@ -312,11 +320,10 @@ export class WriteBack implements ChangeLog {
     const valueLength = kind === updateHeadKind ? 0 : wholeLength;
     const packedValue = large === undefined ? valueLength : 0;
     const byteLength = rowByteLength(packedName, packedValue);
-    if (large === undefined && !this.#rows.hasRoom(byteLength)) {
-      if (this.#rows.isEmpty) this.#rows = this.#newSlice(byteLength);
-      else this.#send(byteLength);
-    }
-    const rows = large === undefined ? this.#rows : new RowPacker(byteLength);
+    const rows =
+      large === undefined
+        ? (held?.roomFor(keys, entry, byteLength) ?? this.#sliceWithRoomFor(byteLength))
+        : new RowPacker(byteLength);
     rows.add({
       kind,
       type,
@@ -342,6 +349,13 @@ export class WriteBack implements ChangeLog {
       large.isBeingSaved = false;
       onDone();
     });
+  }
+
+  #sliceWithRoomFor(rowBytes: number): RowPacker {
+    if (this.#rows.hasRoom(rowBytes)) return this.#rows;
+    if (this.#rows.isEmpty) this.#rows = this.#newSlice(rowBytes);
+    else this.#send(rowBytes);
+    return this.#rows;
   }
 
   /** The slice is large enough for a row of `rowBytes`. */

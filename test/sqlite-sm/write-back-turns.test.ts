@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { stringType } from '../../sqlite-sm/base/type-codes.js';
 import type { Keys } from '../../sqlite-sm/memory/keys.js';
 import type { Disk } from '../../sqlite-sm/storage/disk/disk.js';
+import { unpackRows } from '../../sqlite-sm/storage/disk/row-unpacker.js';
 import { makeWrittenKeyspace } from './keyspace-fixture.js';
 
 const keyCount = 100_000;
@@ -80,5 +81,37 @@ describe('A write-back', () => {
       assert(sliceCount > 50);
       assert(sent.size <= 3, `${sent.size} slices are shared`);
     }
+  });
+
+  it('keeps short rows that a large one has to take early until their neighbours are written', () => {
+    const answers: (() => void)[] = [];
+    const written: { id: number; version: number }[] = [];
+    const disk = {
+      begin: () => {},
+      write: (rows: Buffer, done: () => void) => {
+        unpackRows(rows, ({ id, version }) => written.push({ id, version }));
+        answers.push(done);
+      },
+      commitPart: (done: () => void) => answers.push(done),
+      commit: (done: () => void) => done(),
+    } as unknown as Disk;
+    const { changes, keyspace, keys } = writeBackTo(disk);
+    const value = Buffer.alloc(200);
+    const count = 100_000;
+    const entries = Array.from({ length: count }, (_, i) =>
+      keys.insert(Buffer.from(`key:${i}`), value, stringType, null, i + 1),
+    );
+    keyspace.settle();
+    changes.begin(() => {});
+    for (const entry of entries.slice(-5000)) keys.setVersion(entry, count + entry + 1);
+    keyspace.settle();
+    while (answers.length > 0) answers.shift()!();
+
+    assert(!changes.isUnderWay);
+    assert.equal(new Set(written.map(({ id }) => id)).size, count);
+    assert.equal(written.length, count);
+    assert(written.every(({ version }) => version <= count));
+    const firstEarly = written.findIndex(({ version }) => version > count - 5000);
+    assert(firstEarly > 0.9 * count, `An early row was written in place ${firstEarly}`);
   });
 });
