@@ -51,10 +51,10 @@ const pauseMs = 50;
 /** Clients hardly notice a part that is quicker than this. */
 const slowPartMs = 50;
 /**
- * How many times as long as a part its pause may be. With a third of the time for each, three
- * replicas whose write-backs are in step cost about as much as one without pauses.
+ * How many times as long as a part its pause may be. With a quarter of the time for each, three
+ * replicas whose write-backs are in step cost less than one without pauses.
  */
-const pausePerPart = 2;
+const pausePerPart = 3;
 /** A write-back does not pause unless it is this many times as fast as clients write. */
 const leadFactor = 2;
 

@@ -59,6 +59,8 @@ const sliceBytesDefault = 256 * 1024;
 const slicesMax = 2;
 /** From this length on, applying a SET is mostly copying its value. */
 const longValueBytesMin = 2048;
+/** What a new key adds to the data besides its value, with a name of a usual length. */
+const newRowBytes = 80;
 
 export interface ChangedRows {
   readonly sessions: readonly SessionRow[];
@@ -162,7 +164,8 @@ export class WriteBack implements ChangeLog {
     keys.changed.add(entry);
     // Scattered changes of short values rewrite a page each. In one transaction they could make a
     // WAL as large as the database.
-    this.#changedBytes += info & inFileFlag ? Math.max(valueLength, pageBytes) : valueLength;
+    this.#changedBytes +=
+      info & inFileFlag ? Math.max(valueLength, pageBytes) : valueLength + newRowBytes;
   }
 
   onRemoved(id: number): void {

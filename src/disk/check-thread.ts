@@ -4,6 +4,12 @@
 
 import { Worker } from 'node:worker_threads';
 
+export interface CheckRequest {
+  readonly directory: string;
+  /** The check of a large database should leave the processors to commands. */
+  readonly mayBeSlow: boolean;
+}
+
 export interface CheckResult {
   readonly damage?: string | undefined;
   /** Why the snapshot could not be checked. */
@@ -30,10 +36,10 @@ class CheckThread {
     this.#worker.on('exit', (code) => this.#end(`the thread exited with code ${code}`));
   }
 
-  check(directory: string): Promise<CheckResult> {
+  check(request: CheckRequest): Promise<CheckResult> {
     clearTimeout(this.#idleTimer);
     this.#worker.ref();
-    this.#worker.postMessage(directory);
+    this.#worker.postMessage(request);
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
@@ -56,10 +62,10 @@ class CheckThread {
 let thread: CheckThread | undefined;
 
 /** Checks the database in the directory of a snapshot. Never rejects. */
-export async function checkInThread(directory: string): Promise<CheckResult> {
+export async function checkInThread(directory: string, mayBeSlow = false): Promise<CheckResult> {
   try {
     if (thread?.isUsable !== true) thread = new CheckThread();
-    return await thread.check(directory);
+    return await thread.check({ directory, mayBeSlow });
   } catch (error) {
     return { failure: (error as Error).message };
   }

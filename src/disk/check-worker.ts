@@ -10,7 +10,7 @@ import {
   snapshotPath,
 } from '../../sqlite-sm/storage/disk/index.js';
 import { takeBackgroundPriority } from './background-priority.js';
-import type { CheckResult } from './check-thread.js';
+import type { CheckRequest, CheckResult } from './check-thread.js';
 import { unlessHidden } from './files.js';
 
 const memoryBytes = Math.min(os.totalmem(), unlessHidden(process.constrainedMemory) || Infinity);
@@ -19,23 +19,26 @@ const memoryBytes = Math.min(os.totalmem(), unlessHidden(process.constrainedMemo
  * server's other files and other programs need the memory. A check of seconds then takes a minute.
  */
 const backwardBytesMax = Math.min(256 * 1024 * 1024, memoryBytes / 4);
+/** Clients hardly notice the check of a smaller file, which takes a second or two. */
+const briefBytesMax = 256 * 1024 * 1024;
 
 takeBackgroundPriority();
-parentPort!.on('message', (directory: string) => parentPort!.postMessage(check(directory)));
+parentPort!.on('message', (request: CheckRequest) => parentPort!.postMessage(check(request)));
 
-function check(directory: string): CheckResult {
+function check(request: CheckRequest): CheckResult {
   try {
-    return { damage: findDamage(directory) };
+    return { damage: findDamage(request) };
   } catch (error) {
     const isNewer = error instanceof FatalMachineError && error.code === 'unsupportedVersion';
     return { failure: (error as Error).message, ...(isNewer && { isNewer }) };
   }
 }
 
-function findDamage(directory: string): string | undefined {
+function findDamage({ directory, mayBeSlow }: CheckRequest): string | undefined {
   const path = snapshotPath(directory);
-  readIntoPageCache(path);
   const size = fs.statSync(path, { throwIfNoEntry: false })?.size ?? 0;
+  if (mayBeSlow && size > briefBytesMax) takeBackgroundPriority('unhurried');
+  readIntoPageCache(path);
   if (size <= backwardBytesMax) return findSnapshotDamage(directory);
   const descriptor = fs.openSync(path, 'r');
   try {

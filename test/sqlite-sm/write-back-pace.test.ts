@@ -39,8 +39,8 @@ describe('The pace of write-backs', () => {
       return timers.nowMs - partMs;
     };
     const MiB = 1024 * 1024;
-    assert.equal(pauseAfter(200, 1000), 400);
-    assert.equal(pauseAfter(200, MiB), 200);
+    assert.equal(pauseAfter(200, 1000), 600);
+    assert.equal(pauseAfter(200, MiB), 300);
     assert.equal(pauseAfter(200, 2 * MiB), 0);
     assert.equal(pauseAfter(200, 0), 0);
     assert.equal(pauseAfter(20, 1000), 0);

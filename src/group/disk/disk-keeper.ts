@@ -94,6 +94,8 @@ const keptAssumptionShare = 0.5;
 const rateSeconds = 2;
 /** A copy yields to clients until the log comes this close to the rate at which they are slowed. */
 const hurryFactor = 1.25;
+/** If the log may grow this much faster than it does, a snapshot can take longer than usual. */
+const spareFactor = 2;
 
 export class DiskKeeper implements LogSpace, Backlog {
   readonly name = 'log';
@@ -175,6 +177,11 @@ export class DiskKeeper implements LogSpace, Backlog {
   /** The log grows almost as fast as it may, so writes depend on the speed of snapshots. */
   get isHurried(): boolean {
     return this.bytesPerSecond <= hurryFactor * this.#logRate;
+  }
+
+  /** Clients write, and they will not have to wait for a snapshot that is somewhat late. */
+  get hasTimeToSpare(): boolean {
+    return this.#logRate > 0 && this.bytesPerSecond >= spareFactor * this.#logRate;
   }
 
   onSnapshotTaken(bytes: number, milliseconds: number): void {

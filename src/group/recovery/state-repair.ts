@@ -71,8 +71,8 @@ export class StateRepair implements FailureEvents {
   }
 
   /** Checks a snapshot that was just written. With an error it must not be published. */
-  async checkSnapshot(directory: string): Promise<Error | undefined> {
-    const { damage, failure } = await checkInThread(directory);
+  async checkSnapshot(directory: string, mayBeSlow = false): Promise<Error | undefined> {
+    const { damage, failure } = await checkInThread(directory, mayBeSlow);
     if (failure !== undefined) return new Error(`Cannot check the snapshot: ${failure}`);
     if (damage === undefined) return undefined;
     const error = new Error(`Cannot take a snapshot: the database is damaged: ${damage}`);

@@ -248,7 +248,7 @@ function withRaft(parts: ReturnType<typeof withPort>) {
       ),
     onFatal: (error) => events.onFatal(error),
     guard,
-    checkSnapshot: (path) => repair.checkSnapshot(path),
+    checkSnapshot: (path) => repair.checkSnapshot(path, ownCapacity.keeper.hasTimeToSpare),
     awaitedIndex,
     timers: nodeTimers,
     times: measurements.times,

@@ -9,14 +9,18 @@ describe('The priority of a background thread', () => {
     const module = new URL('../../../src/disk/background-priority.js', import.meta.url);
     const worker = new Worker(
       `import(${JSON.stringify(module)}).then(({ takeBackgroundPriority }) => {
-        takeBackgroundPriority();
-        require('node:worker_threads').parentPort.postMessage(require('node:os').getPriority());
+        const priorities = ['usual', 'unhurried', 'unhurried', 'usual'].map((kind) => {
+          takeBackgroundPriority(kind);
+          return require('node:os').getPriority();
+        });
+        require('node:worker_threads').parentPort.postMessage(priorities);
       });`,
       { eval: true },
     );
     const [inThread] = await once(worker, 'message');
     await worker.terminate();
-    assert.equal(inThread, Math.min(before + 3, os.constants.priority.PRIORITY_LOW));
+    const lowered = (by: number) => Math.min(before + by, os.constants.priority.PRIORITY_LOW);
+    assert.deepEqual(inThread, [3, 12, 12, 12].map(lowered));
     assert.equal(os.getPriority(), before);
   });
 });
