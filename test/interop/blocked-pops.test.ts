@@ -177,6 +177,39 @@ for (const [place, portOf] of Object.entries(ports)) {
       assert.deepEqual(await answer, ['k', 'x']);
     });
 
+    it('take nothing when their client has left directly before the push', async () => {
+      const pusher = await connect();
+      const server = cluster.servers.find((each) =>
+        [each.basePort, each.clientPort].includes(port),
+      )!;
+      for (const command of ['BRPOP k 0', 'BLMPOP 0 1 k LEFT', 'BLMOVE k {k}b LEFT LEFT 0']) {
+        const leaver = await connect();
+        await leaver.call('PING');
+        // The server then finds the command, the close and the push in the same turn.
+        await pusher.call('PING');
+        server.pause();
+        await new Promise<void>((resolve) => leaver.socket.end(`${command}\r\n`, resolve));
+        const pushed = pusher.call('LPUSH', 'k', 'job');
+        await pause(10);
+        server.resume();
+        await pushed;
+        assert.deepEqual(await client.call('LPOP', 'k'), 'job', command);
+      }
+    });
+
+    it('take nothing that is pushed after their client has seen the close', async () => {
+      const pusher = await RespConnection.open((await cluster.leader()).clientPort);
+      connections.push(pusher);
+      for (let round = 0; round < 50; round++) {
+        const leaver = await connect();
+        leaver.socket.write('BZPOPMIN k 0\r\n');
+        await blocked(1);
+        await new Promise((resolve) => leaver.socket.end().once('close', resolve));
+        await pusher.call('ZADD', 'k', '1', 'job');
+        assert.equal(await pusher.call('ZREM', 'k', 'job'), 1);
+      }
+    });
+
     it('do not wait in a transaction', async () => {
       const answers = await client.pipeline([
         ['MULTI'],

@@ -80,6 +80,11 @@ export class ScriptedClient {
     this.#socket.close();
   }
 
+  /** Closes only its own side, so it still hears what the server sends. */
+  end(): void {
+    this.#socket.end();
+  }
+
   /** It has heard of everything that it asked. */
   get isIdle(): boolean {
     return this.#awaited.length === 0;

@@ -65,6 +65,15 @@ export class SimSocket extends EventEmitter {
     this.#atServer = this.#later(this.#atServer, () => this.#toServer(() => this.destroy()));
   }
 
+  /** The client sends nothing more, and waits for the server to close. */
+  end(): void {
+    this.#atServer = this.#later(this.#atServer, () =>
+      this.#toServer(() => {
+        if (!this.#isDestroyed) this.emit('end');
+      }),
+    );
+  }
+
   /** From now on nothing gets through, and neither end is told. */
   vanish(): void {
     this.#isVanishing = true;

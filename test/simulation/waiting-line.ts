@@ -73,6 +73,31 @@ export class WaitingLine {
     if (random() < 0.5) this.#sendAway();
     while (this.#line.length > 0 && this.#push());
     for (const each of this.#line) this.#leave(each);
+    this.#leaveJustBeforePush();
+  }
+
+  /** What is pushed after a client has seen its connection close must not go to that client. */
+  #leaveJustBeforePush(): void {
+    const { world, history, random, key } = this.#options;
+    world.run(2 * arrivalMs);
+    const { leader, voters } = this.#cluster;
+    const proxy = voters[Math.floor(random() * voters.length)]!;
+    if (leader === undefined || !proxy.isRunning) return;
+    const { term } = leader.node;
+    const pusher = new ScriptedClient(2 * firstNumber, history, leader);
+    if (this.#ask(pusher, 'DEL', key) === undefined) return;
+    const client = new ScriptedClient(2 * firstNumber + 1, history, proxy, 'proxy');
+    const asked = client.ask(...this.#drawCommand());
+    world.run(random() < 0.5 ? 0 : arrivalMs);
+    client.end();
+    assert(
+      world.run(answerMsMax, () => client.isIdle),
+      'A client that has left is not closed',
+    );
+    if (this.#ask(pusher, 'RPUSH', key, ...this.#draw(1)) === undefined) return;
+    const left = this.#ask(pusher, 'LLEN', key);
+    if (this.#cluster.leader?.node.term !== term || left === undefined) return;
+    assert(left === 1, `An element went to a client that had left, and heard ${asked.reply}`);
   }
 
   #join(number: number): void {

@@ -14,12 +14,17 @@ interface BlockedClient {
   cancelTimer: (() => void) | undefined;
   /** Set when the wait should end, and something has to be known first. */
   ending: (() => Reply) | undefined;
+  /** The client has closed its side, and the connection is closed when it is no longer busy. */
+  isAbandoned?: true;
 }
 
 const demotedReply = errorReply('UNBLOCKED this replica does not lead any more');
 
 /** A longer timer would fire at once. This is 24 days. */
 const timerMsMax = 2 ** 31 - 1;
+
+/** A leader that has not heard from a proxy for this long takes nothing for its clients. */
+const recallMsMax = 2000;
 
 export class BlockedClients {
   readonly #timers: Pick<Timers, 'after'>;
@@ -65,7 +70,26 @@ export class BlockedClients {
     }
     this.#clients.set(connection, client);
     if ('isDone' in blocking) this.#asked.set(connection, blocking.isDone);
-    connection.block(pending, blocking.isBrief === true);
+    const abandon = blocking.recall && (() => this.#abandon(connection));
+    connection.block(pending, blocking.isBrief === true, abandon);
+  }
+
+  /**
+   * The connection stays open until the leader has stopped taking elements for the client. So an
+   * element that is pushed after the client has seen the close is not lost, on whichever server.
+   */
+  #abandon(connection: Connection): void {
+    const client = this.#clients.get(connection);
+    if (client?.blocking.isBusy?.() !== true) return this.#close(connection);
+    client.isAbandoned = true;
+    client.cancelTimer?.();
+    client.cancelTimer = this.#timers.after(recallMsMax, () => this.#close(connection));
+    client.blocking.recall!();
+  }
+
+  #close(connection: Connection): void {
+    this.forget(connection);
+    connection.destroy();
   }
 
   /** Something has changed: answers the clients whose condition is met. */
@@ -116,10 +140,10 @@ export class BlockedClients {
 
   /** The client is no longer busy. Returns false when it continues to wait. */
   endIfOver(connection: Connection): boolean {
-    const ending = this.#clients.get(connection)?.ending;
-    if (ending === undefined) return false;
-    this.#answer(connection, ending);
-    return true;
+    const { ending, isAbandoned } = this.#clients.get(connection) ?? {};
+    if (isAbandoned) this.#close(connection);
+    else if (ending !== undefined) this.#answer(connection, ending);
+    return isAbandoned === true || ending !== undefined;
   }
 
   /**

@@ -111,6 +111,8 @@ class BlockedPop extends BlockedCommand {
   #reply: Reply | undefined;
   /** The reply to the read at the end, until `flush`. */
   #found: Reply | undefined;
+  /** Set until the client has joined the queues of its keys. */
+  #unjoined: PopWait | undefined;
 
   start({ names, type, timeoutMs, stream }: Awaited, args: readonly Buffer[]): void {
     const { options, pending, record } = this;
@@ -126,13 +128,13 @@ class BlockedPop extends BlockedCommand {
       record,
       keys: { database, names: this.#names, areNeeded: stream !== undefined },
       reply: () => nullArrayReply,
-      isNew: () => stream !== undefined && !this.hasLooked,
+      isNew: () => (stream === undefined ? this.#unjoined !== undefined : !this.hasLooked),
       isBusy: () => this.#isInLog,
       recall: () => this.#recall(),
       onTimeout: () => this.#confirm(),
       onEnd: () => this.#leave(),
     });
-    const wait: PopWait = {
+    this.#unjoined = {
       database,
       names: this.#names,
       type,
@@ -142,7 +144,17 @@ class BlockedPop extends BlockedCommand {
       delegate: (isOfGroup) => this.#delegate(isOfGroup),
     };
     this.#isFirstAttemptDue = stream !== undefined;
-    this.waiter = options.keys.join(wait, () => this.#onCall());
+    if (stream !== undefined) return this.#join();
+    // If the client has closed its socket directly after the command, Node.js reads that only in
+    // the next turn. A push of this turn would go to a client that has gone, and be lost.
+    options.timers.atTurnEnd(() => options.timers.atTurnEnd(() => this.#join()));
+  }
+
+  #join(): void {
+    const wait = this.#unjoined;
+    this.#unjoined = undefined;
+    if (wait === undefined || this.hasLeft) return;
+    this.waiter = this.options.keys.join(wait, () => this.#onCall());
   }
 
   #onCall(): void {
@@ -198,7 +210,7 @@ class BlockedPop extends BlockedCommand {
     const isTakeDue = this.#isTakeDue;
     this.#isTakeDue = false;
     const { isOver } = this;
-    if (!isOver && this.options.blocked.endIfOver(this.client)) return;
+    if ((!isOver || this.client.hasEnded) && this.options.blocked.endIfOver(this.client)) return;
     if (isTakeDue) this.#take();
     else if (isOver) this.#confirm();
     else this.waiter?.waitOn();
@@ -261,7 +273,8 @@ class BlockedPop extends BlockedCommand {
   #onKey(found: Found): void {
     const { router, log, isPaused } = this.options;
     this.#isInLog = false;
-    if (this.hasLeft || found === 'none') return this.#onReply(nullArrayReply);
+    const hasGone = this.hasLeft || this.client.hasEnded;
+    if (hasGone || found === 'none') return this.#onReply(nullArrayReply);
     if (found === 'notServed') return this.#takeLater();
     if (typeof found !== 'number') return this.#onReply(found);
     if (isPaused()) return this.#take();
@@ -285,6 +298,7 @@ class BlockedPop extends BlockedCommand {
   /** The client's time is up. */
   #confirm(): void {
     this.isOver = true;
+    this.#join();
     if (this.hasLeft || this.#isInLog) return this.#recall();
     if (this.#isFirstAttemptDue) return this.#take();
     if (this.route(false, () => this.#confirm()) === undefined) return;

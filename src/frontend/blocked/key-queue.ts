@@ -25,5 +25,5 @@ export interface BlockedPopsOptions extends RoutingPolicy {
   readonly keys: KeyQueue;
   /** CLIENT PAUSE: nothing is taken while writes wait. */
   readonly isPaused: () => boolean;
-  readonly timers: Pick<Timers, 'after'>;
+  readonly timers: Pick<Timers, 'after' | 'atTurnEnd'>;
 }

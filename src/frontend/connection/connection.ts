@@ -138,6 +138,8 @@ export class Connection implements ReplyTarget, InPlaceReader {
   #owedReads = 0;
   #isBlocked = false;
   #isBlockedBriefly = false;
+  /** See `block`. */
+  #abandonWait: (() => void) | undefined;
   /** The command that blocks has its reply, which `unblock` brings: messages follow it. */
   #isReplyDue = false;
   #isByteStream = false;
@@ -190,7 +192,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
     socket.on('drain', () => this.#onDrain());
     // The client will send nothing more, but still gets its replies.
     socket.on('end', () => this.#onEnd());
-    socket.on('error', () => socket.destroy());
+    socket.on('error', () => this.destroy());
     socket.on('close', () => this.#onClose());
   }
 
@@ -393,13 +395,16 @@ export class Connection implements ReplyTarget, InPlaceReader {
 
   /**
    * The command that is being dispatched, and all later ones, wait for `unblock`. `isBrief`: it
-   * waits even if the client has ended its side.
+   * waits even if the client has ended its side. `abandon` is called as soon as the client has
+   * gone, and then has to `destroy` the connection.
    */
-  block(pending: PendingCommand, isBrief = false): void {
+  block(pending: PendingCommand, isBrief = false, abandon?: () => void): void {
     this.replyLater(pending);
     this.#isBlocked = true;
     this.#isBlockedBriefly = isBrief;
-    this.#endIfNobodyWaits();
+    // The wait is not set up yet, so it cannot be abandoned.
+    if (this.#hasEnded) this.#endIfNobodyWaits();
+    else this.#abandonWait = abandon;
   }
 
   /** The command that is being dispatched blocks for ever. Earlier ones must be answered. */
@@ -427,6 +432,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
 
   unblock(pending: PendingCommand, reply: Reply): void {
     this.#isBlocked = false;
+    this.#abandonWait = undefined;
     this.#isReplyDue = false;
     this.settle(pending, reply);
     if (!this.#isProcessing) this.#addPushes();
@@ -800,7 +806,16 @@ export class Connection implements ReplyTarget, InPlaceReader {
 
   /** A long wait is pointless when its client has gone. */
   #endIfNobodyWaits(): void {
-    if (this.#isBlocked && !this.#isBlockedBriefly && this.#hasEnded) this.destroy();
+    if (!this.#isBlocked || this.#isBlockedBriefly) return;
+    if (!this.#tellWait()) this.destroy();
+  }
+
+  /** The socket reports its close only after this turn, in which a push could still be served. */
+  #tellWait(): boolean {
+    const abandon = this.#abandonWait;
+    this.#abandonWait = undefined;
+    abandon?.();
+    return abandon !== undefined;
   }
 
   #drop(): void {
@@ -818,6 +833,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
 
   /** Closes the connection at once, with replies outstanding. */
   destroy(): void {
+    this.#tellWait();
     this.#socket.destroy();
   }
 

@@ -61,6 +61,7 @@ class Pop {
       args,
       command.awaits!(args) as Awaited,
     );
+    this.#world.run(1);
   }
 
   get heard(): string {
