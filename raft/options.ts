@@ -62,7 +62,7 @@ export interface RaftOptions {
    *
    * - `readIndex`: a majority confirms it after the read arrived.
    * - `lease`: a majority confirmed it shortly before. This saves the round, and relies on clocks
-   *   (see `raft/node/lease.ts`). It must be the same on all replicas.
+   *   (see `raft/node/lease.ts`). Only the leader's mode matters.
    */
   readonly readMode: 'readIndex' | 'lease';
   /**

@@ -26,6 +26,7 @@ import type { ConfigurationRefusal } from './configuration-change.js';
 import { type ConfigurationAt, Configurations } from './configurations.js';
 import { type ReadIndexAnswer, ReadIndexRequests } from './follower-reads.js';
 import { Leader } from './leader.js';
+import { LeasePromise } from './lease-promise.js';
 import { type AppendedEntries, LocalLog } from './local-log.js';
 import type { CoreOptions } from './options.js';
 import { Outbox } from './outbox.js';
@@ -106,11 +107,7 @@ export class RaftCore {
   #electionTimeout = 0;
   /** With the leader that it follows. */
   readonly #patience = new Patience();
-  /**
-   * Ticks since this replica heard from any leader, or since the start. A change of leaders does
-   * not reset it.
-   */
-  #quietTicks = 0;
+  readonly #promise: LeasePromise;
 
   readonly #readIndexRequests = new ReadIndexRequests();
   #reads: ConfirmedRound[] = [];
@@ -125,6 +122,7 @@ export class RaftCore {
     this.#log = new LocalLog(options.log, configurations, options.appliedIndex);
     this.#term = options.hardState.term;
     this.#votedFor = options.hardState.votedFor;
+    this.#promise = new LeasePromise(options);
     assert(options.electionTicks > 2 * options.heartbeatTicks, 'One lost heartbeat is no election');
     // Term and log are written in parallel, and a crash may happen in between. Nothing that speaks
     // for the log's term had been sent by then (rule 1), so this replica has not voted in that
@@ -269,13 +267,13 @@ export class RaftCore {
    */
   tick(isCommonBeat = false): void {
     this.#electionElapsed += 1;
-    this.#quietTicks += 1;
+    this.#promise.onTick();
     if (this.#role.kind === 'leader') {
       if (!this.#role.tick(isCommonBeat)) this.#stepDown();
       return;
     }
     this.#readIndexRequests.onTick(requestHeartbeatsMax * this.#options.heartbeatTicks);
-    if (this.#electionElapsed < this.#campaignTicks) return;
+    if (this.#electionElapsed < this.#campaignTicks || this.#promise.isEarlierBinding) return;
     this.#resetElectionTimer();
     if (this.#isPromotable()) this.#becomePreCandidate();
   }
@@ -498,7 +496,9 @@ export class RaftCore {
   #takeHardState(): Ready['hardState'] {
     const version = this.#outbox.takeVersion();
     if (version === undefined) return undefined;
-    return { term: this.#term, votedFor: this.#votedFor, version };
+    const promiseMs = this.#promise.storedMs;
+    const promise = promiseMs > 0 && { promiseMs };
+    return { term: this.#term, votedFor: this.#votedFor, ...promise, version };
   }
 
   #send(message: Message): void {
@@ -574,13 +574,8 @@ export class RaftCore {
    */
   #hearsFromLeader(): boolean {
     if (this.#role.kind === 'leader') return true;
-    if (this.#upholdsLease()) return true;
+    if (this.#promise.isBinding) return true;
     return this.#leaderId !== undefined && this.#electionElapsed < this.#options.electionTicks;
-  }
-
-  /** Whether a leader may rely on this replica not to elect another one yet. */
-  #upholdsLease(): boolean {
-    return this.#options.usesLease === true && this.#quietTicks < this.#options.electionTicks;
   }
 
   #setHardState(term: Term, votedFor: ReplicaId | undefined): void {
@@ -757,7 +752,7 @@ export class RaftCore {
   #onVote(message: Vote): void {
     assert(message.term === this.#term);
     // We may have adopted its term from another message than this request.
-    if (!message.isTransfer && this.#upholdsLease()) return;
+    if (!message.isTransfer && this.#promise.isBinding) return;
     // The candidate need not be in our configuration: its own may be newer (dissertation §4.2.2).
     const mayVote =
       this.#votedFor === message.from ||
@@ -798,7 +793,7 @@ export class RaftCore {
     if (this.#role.kind !== 'follower') this.#role = { kind: 'follower' };
     this.#leaderId = leaderId;
     this.#onLeaderHeard();
-    this.#quietTicks = 0;
+    this.#promise.onLeaderHeard();
   }
 
   #onAppend(message: Append): void {
@@ -855,12 +850,16 @@ export class RaftCore {
     // Only up to what an append of this term has verified: the rest of the log may differ from the
     // leader's.
     this.#log.commitTo(Math.min(message.commit, this.#log.verifiedIndex));
+    const { storedMs } = this.#promise;
+    const promiseMs = this.#promise.onHeartbeat(message.asksPromise === true);
+    if (this.#promise.storedMs !== storedMs) this.#outbox.onHardStateChanged();
     this.#send({
       kind: 'heartbeatReply',
       from: this.id,
       to: message.from,
       term: this.#term,
       round: message.round,
+      ...(promiseMs > 0 && { promiseMs }),
       ...(this.isBehind && { isBehind: true }),
     });
     // The leader takes more for verified than we do, so it has missed our restart.

@@ -237,6 +237,7 @@ export class Leader {
         term: this.#term,
         commit,
         round: this.#rounds.started,
+        ...(this.#options.usesLease === true && { asksPromise: true }),
       });
     }
   }
@@ -246,6 +247,7 @@ export class Leader {
     if (progress === undefined || progress.state.kind === 'refused') return;
     progress.onHeard();
     progress.isBehind = message.isBehind === true;
+    if (message.round >= progress.round) progress.promiseMs = message.promiseMs ?? 0;
     progress.round = Math.max(progress.round, message.round);
     progress.onAlive(this.#options.heartbeatTicks);
     this.#maybeConfirmRound();
@@ -435,10 +437,20 @@ export class Leader {
       this.#configuration.voters,
       (voter) => this.#progress.get(voter)?.round === round,
     );
-    this.#context.onConfirmed(confirmed);
+    const promise = this.#options.usesLease === true && { promisedMs: this.#promisedMs(round) };
+    this.#context.onConfirmed({ ...confirmed, ...promise });
     for (const request of this.#followerRequests.takeConfirmed(confirmed.round)) {
       this.#answer(request, confirmed.index);
     }
+  }
+
+  /** The leader itself votes for no other as long as it leads. */
+  #promisedMs(round: number): number {
+    return majorityValue(this.#configuration.voters, (voter) => {
+      if (voter === this.#id) return Number.POSITIVE_INFINITY;
+      const progress = this.#progress.get(voter)!;
+      return progress.round === round ? progress.promiseMs : 0;
+    });
   }
 
   onReadIndex(message: ReadIndex): void {

@@ -32,11 +32,17 @@ export interface CoreOptions {
   readonly appendBytesMax: number;
   readonly appendEntriesMax: number;
   /**
-   * Leaders may answer reads on a lease (`raft/node/lease.ts`). Rounds are then sent with every
-   * heartbeat, and a replica that heard from a leader, or that just started and may have forgotten
-   * that it did, waits until that leader's lease has ended before it votes. Default false.
+   * As leader, this replica answers reads on a lease (`raft/node/lease.ts`). Every heartbeat then
+   * begins a round, and asks for a promise. Default false.
    */
   readonly usesLease?: boolean;
+  /**
+   * A follower that is asked for a promise does not vote for `electionTicks`. This is the length
+   * that it reports for them. Without it, a leader cannot base a lease on this replica.
+   */
+  readonly promiseMs?: number;
+  /** The ticks that it takes to keep the promise in `hardState`. */
+  readonly earlierPromiseTicks?: number;
   /**
    * Until this replica has seen a term, it campaigns after every heartbeat period instead of after
    * an election timeout. Set it for one founder of a group, so that votes are not split.

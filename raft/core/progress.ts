@@ -63,6 +63,8 @@ export class Progress {
   toldCommit: LogIndex = 0;
   /** The latest ReadIndex round that the follower confirmed. */
   round = 0;
+  /** What it has promised with that round; 0 for nothing. */
+  promiseMs = 0;
   /** The follower's start count when it acknowledged `match`. */
   incarnation = 0;
 

@@ -27,6 +27,8 @@ export interface ConfirmedRound {
   readonly round: number;
   /** A replica that has applied up to here may answer the reads of the round. */
   readonly index: LogIndex;
+  /** With a lease: for how long after the round was sent a majority elects no other leader. */
+  readonly promisedMs?: number;
 }
 
 export class ReadIndexRounds {

@@ -41,6 +41,11 @@ export interface EntryHead {
 export interface HardState {
   readonly term: Term;
   readonly votedFor: ReplicaId | undefined;
+  /**
+   * @internal The length of the promises that this replica makes for a leader's lease, if it makes
+   * any. After a restart with a lower election timeout, it must still keep the last one.
+   */
+  readonly promiseMs?: number;
 }
 
 interface Envelope {
@@ -115,6 +120,8 @@ export interface Heartbeat extends Envelope {
   readonly commit: LogIndex;
   /** The latest ReadIndex round. */
   readonly round: number;
+  /** @internal The leader reads on a lease, and asks the follower not to elect another for now. */
+  readonly asksPromise?: true;
 }
 
 /** The memory that the states of a server need, in bytes. */
@@ -152,6 +159,11 @@ export interface HeartbeatReply extends Envelope {
   readonly heldIndex?: LogIndex;
   /** @internal The core ignores it, and releases before 0.24.0 do not send it. */
   readonly backlog?: BacklogReport;
+  /**
+   * @internal The sender elects no other leader for this long after the heartbeat was sent.
+   * Releases before 0.24.0 promise nothing.
+   */
+  readonly promiseMs?: number;
 }
 
 /** Campaign now: the leader hands over (dissertation §3.10). */

@@ -5,7 +5,8 @@
 //     └──────────────┘      └──────────────┘
 //
 //   slot (little endian)
-//     0  magic "HOLTVOTE"   8  format version u32   12  identity (40)   52  zero u32
+//     0  magic "HOLTVOTE"   8  format version u32   12  identity (40)
+//    52  length of a promise for a lease in ms u32, or zero
 //    56  sequence u64      64  term u64             72  has vote u8     73  zero (3)
 //    76  voted for (20)    96  seal: inode, birth; this file: inode, birth (4 × f64, or zeros)
 //  4092  crc u32
@@ -110,7 +111,8 @@ export class VoteFile {
     this.#file = file;
     this.#seal = seal;
     this.#sequence = newest.sequence;
-    this.#hardState = { term: newest.term, votedFor: newest.votedFor };
+    const { term, votedFor, promiseMs = 0 } = newest;
+    this.#hardState = { term, votedFor, ...(promiseMs > 0 && { promiseMs }) };
   }
 
   get hardState(): HardState {
@@ -170,9 +172,8 @@ export class VoteFile {
   }
 
   #encode(): Buffer {
-    const { term, votedFor } = this.#hardState;
     const record = this.#seal?.record;
-    return encodeSlot(this.#identity, { term, votedFor, sequence: this.#sequence, record });
+    return encodeSlot(this.#identity, { ...this.#hardState, sequence: this.#sequence, record });
   }
 }
 
@@ -247,6 +248,7 @@ function encodeSlot(identity: ReplicaIdentity, slot: Slot): Buffer {
   magic.copy(block, 0);
   block.writeUInt32LE(formatVersion, 8);
   writeIdentityBytes(block, 12, identity);
+  block.writeUInt32LE(slot.promiseMs ?? 0, 52);
   writeUint64(block, 56, slot.sequence);
   writeUint64(block, 64, slot.term);
   if (slot.votedFor !== undefined) {
@@ -276,6 +278,7 @@ function decodeSlot(block: Buffer, options: VoteFileOptions): Slot | undefined {
     sequence,
     term,
     votedFor: block.readUInt8(72) === 1 ? block.toString('hex', 76, 96) : undefined,
+    promiseMs: block.readUInt32LE(52),
     record: decodeRecord(block),
   };
 }

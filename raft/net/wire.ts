@@ -8,7 +8,8 @@
 //   140  held index u64 (heartbeat replies)                  148  is behind u8 (the same)
 //   149  state of the disk u8, 0 without a report (the same)  150  zero u16
 //   152  applied index u64, 0 if unknown (the same)
-//   160  log bytes per second u64 (the same)                 168  zero …
+//   160  log bytes per second u64 (the same)                 168  promise in ms u32 (the same)
+//   172  zero …
 //   188  crc u32 over bytes 0–187
 //
 // Everything is checked before it is used: the header before anything is allocated for its body,
@@ -64,6 +65,9 @@ const isBehindOffset = 148;
 const diskStateOffset = 149;
 const appliedIndexOffset = 152;
 const logRateOffset = 160;
+const promiseOffset = 168;
+/** In a heartbeat. A leader of an earlier release sends 0, and is assumed to hold a lease. */
+const withoutLease = 1;
 const diskStates = [undefined, 'ok', 'low', 'full'] as const;
 /** Stands for an unlimited rate. */
 const logRateMax = Number.MAX_SAFE_INTEGER;
@@ -133,6 +137,7 @@ function writeHeader(target: Buffer, message: Message, head: PacketHead, body: B
   if (message.kind === 'heartbeatReply') {
     writeUint64(target, heldIndexOffset, message.heldIndex ?? 0);
     target.writeUInt8(Number(message.isBehind ?? 0), isBehindOffset);
+    target.writeUInt32LE(message.promiseMs ?? 0, promiseOffset);
     if (message.backlog !== undefined) writeBacklog(target, message.backlog);
   }
   target.writeUInt32LE(crc32(target.subarray(0, crcOffset)), crcOffset);
@@ -202,7 +207,7 @@ function messageFields(message: Message): readonly number[] {
         message.incarnation,
       ];
     case 'heartbeat':
-      return [message.commit, message.round];
+      return [message.commit, message.round, message.asksPromise ? 0 : withoutLease];
     case 'heartbeatReply': {
       const {
         limitBytes = 0,
@@ -281,7 +286,15 @@ function decodeMessage(
         incarnation: field(4),
       };
     case kindCodes.heartbeat:
-      return { from, to, term, kind: 'heartbeat', commit: field(0), round: field(1) };
+      return {
+        from,
+        to,
+        term,
+        kind: 'heartbeat',
+        commit: field(0),
+        round: field(1),
+        ...(field(2) !== withoutLease && { asksPromise: true }),
+      };
     case kindCodes.heartbeatReply: {
       const groupLimit = field(4);
       const memory = {
@@ -292,6 +305,7 @@ function decodeMessage(
       };
       const heldIndex = readUint64(header, heldIndexOffset);
       const backlog = readBacklog(header);
+      const promiseMs = header.readUInt32LE(promiseOffset);
       return {
         from,
         to,
@@ -301,6 +315,7 @@ function decodeMessage(
         ...(memory.limitBytes > 0 && { memory }),
         ...(heldIndex > 0 && { heldIndex }),
         ...(backlog !== undefined && { backlog }),
+        ...(promiseMs > 0 && { promiseMs }),
         ...(header.readUInt8(isBehindOffset) > 0 && { isBehind: true }),
       };
     }

@@ -68,7 +68,7 @@ import { Fitness } from './fitness.js';
 import { IdleFrame } from './idle-frame.js';
 import { LeaderClock } from './leader-clock.js';
 import { LeadershipChanges } from './leadership-changes.js';
-import { Lease, leaseMilliseconds } from './lease.js';
+import { Lease, leaseMilliseconds, promiseOptions } from './lease.js';
 import { LogCheck } from './log-check.js';
 import type { LogSpace } from './log-space.js';
 import {
@@ -834,7 +834,7 @@ export class RaftNode {
 
   #createCore(config: RaftNodeConfig, memberships: Membership[]): RaftCore {
     const { identity, journal, voteFile, machine, options, chance } = config;
-    const { electionTicks } = timingOf(options);
+    const { electionTicks, tickMs } = timingOf(options);
     const founders = config.membership.voters;
     // Groups with the same servers begin with different leaders.
     const firstCandidate = founders[identity.group % founders.length];
@@ -860,6 +860,7 @@ export class RaftNode {
       appendBytesMax: options.entryBytesMax,
       appendEntriesMax,
       usesLease: options.readMode === 'lease',
+      ...promiseOptions(electionTicks, tickMs, voteFile.hardState.promiseMs),
       catchupMargin: options.catchupMargin,
     });
   }

@@ -152,11 +152,11 @@ export class Reads {
     const { core, lease } = this.#options;
     // These rounds were sent in earlier turns. They come first, because a round that was sent in
     // this turn takes their place.
-    for (const { round } of reads) lease?.onRoundConfirmed(round);
+    for (const { round, promisedMs = 0 } of reads) lease?.onRoundConfirmed(round, promisedMs);
     lease?.onRoundSent(core.startedRound, beforeMs, core.configuration);
-    for (const { round, index } of reads) {
+    for (const { round, index, promisedMs = 0 } of reads) {
       this.#own.confirm(round, index);
-      lease?.onRoundConfirmed(round);
+      lease?.onRoundConfirmed(round, promisedMs);
     }
     for (const answer of answers) this.#follower.onAnswer(answer);
   }

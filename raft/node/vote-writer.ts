@@ -1,7 +1,7 @@
 // Writes term and vote, one write at a time. States that the core wants written meanwhile wait, and
 // only the newest of them is written: a later term or vote includes the earlier ones.
 
-import type { HardState, Ready } from '../core/index.js';
+import type { Ready } from '../core/index.js';
 import type { VoteFile } from '../log/index.js';
 
 type NewHardState = NonNullable<Ready['hardState']>;
@@ -28,9 +28,9 @@ export class VoteWriter {
     const waiting = this.#waiting;
     if (waiting === undefined || this.#voteFile.isWriting) return;
     this.#waiting = undefined;
-    const hardState: HardState = { term: waiting.term, votedFor: waiting.votedFor };
+    const { version, ...hardState } = waiting;
     this.#voteFile.write(hardState, (error) => {
-      if (error === undefined) this.#onWritten(waiting.version);
+      if (error === undefined) this.#onWritten(version);
       else this.#onFailed(error);
     });
   }

@@ -389,6 +389,8 @@ export class SimReplica {
   /** Operations on files with this in their path take `slowMs`. */
   slowPath = ' ';
   slowMs = 0;
+  /** From its next start on, these replace the options of the cluster. */
+  raft: Partial<RaftOptions> = {};
   leadershipChanges = 0;
   /** How long writes to the log took, in milliseconds. */
   readonly logWriteMs: number[] = [];
@@ -480,7 +482,7 @@ export class SimReplica {
       identity: this.identity,
       membership: this.#initial,
       snapshots: this.#snapshots,
-      options: resolveRaftOptions({ entryBytesMax: 64 * KiB, ...options.raft }),
+      options: resolveRaftOptions({ entryBytesMax: 64 * KiB, ...options.raft, ...this.raft }),
       transport,
       machine: this.#machine,
       pool: this.pool,

@@ -179,7 +179,7 @@ export class Cluster {
       group,
       transcript,
       watcher,
-      raft: plan.raft,
+      raft: raftOf(plan, world.seed, member.serverNumber),
       maxSegmentFileSize: plan.maxSegmentFileSize,
       writeBack: {
         writeBackLimits: plan.writeBack,
@@ -276,4 +276,13 @@ export function clockBoundsOf(servers: readonly SimServer[]): ClockBounds {
   const leastMs = Math.min(...ranges.map((range) => range.leastMs));
   const greatestMs = Math.max(...ranges.map((range) => range.greatestMs));
   return { earliestMs: nowMs + leastMs - messageAgeMsMax, latestMs: nowMs + greatestMs };
+}
+
+/** In every other run about leases, one server waits longer, and another does not use them. */
+function raftOf({ raft, theme }: Plan, seed: number, serverNumber: number): Plan['raft'] {
+  const timeoutMs = raft.electionTimeoutMilliseconds;
+  // Scenarios have no timeout in their plans, and set the options that they are about.
+  if (theme !== 'leases' || seed % 2 === 0 || timeoutMs === undefined) return raft;
+  if (serverNumber === 1) return { ...raft, electionTimeoutMilliseconds: 2 * timeoutMs };
+  return serverNumber === 2 ? { ...raft, readMode: 'readIndex' } : raft;
 }

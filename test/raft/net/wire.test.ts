@@ -62,6 +62,8 @@ const messages: Record<string, Message> = {
   appendReply: { ...envelope, kind: 'appendReply', rejected: false, index: 10, ...reply },
   'appendReply, rejected': { ...envelope, kind: 'appendReply', rejected: true, index: 7, ...reply },
   heartbeat: { ...envelope, kind: 'heartbeat', commit: 6, round: 12 },
+  'heartbeat, lease': { ...envelope, kind: 'heartbeat', commit: 6, round: 12, asksPromise: true },
+  'heartbeatReply, promise': { ...envelope, kind: 'heartbeatReply', round: 12, promiseMs: 775 },
   heartbeatReply: { ...envelope, kind: 'heartbeatReply', round: 12 },
   'heartbeatReply, memory': {
     ...envelope,

@@ -22,7 +22,7 @@ describe('Lease', () => {
     assert.equal(lease.isHeld(0, configuration), false);
     lease.onRoundSent(1, 1_000, configuration);
     assert.equal(lease.isHeld(1_050, configuration), false);
-    lease.onRoundConfirmed(1);
+    lease.onRoundConfirmed(1, 100);
     assert.equal(lease.isHeld(1_099, configuration), true);
     assert.equal(lease.isHeld(1_100, configuration), false);
   });
@@ -31,7 +31,7 @@ describe('Lease', () => {
     const lease = new Lease(100);
     lease.onRoundSent(1, 1_000, configuration);
     lease.onRoundSent(1, 1_090, configuration);
-    lease.onRoundConfirmed(1);
+    lease.onRoundConfirmed(1, 100);
     assert.equal(lease.isHeld(1_100, configuration), false);
   });
 
@@ -39,35 +39,45 @@ describe('Lease', () => {
     const lease = new Lease(100);
     lease.onRoundSent(1, 1_000, configuration);
     lease.onRoundSent(2, 1_090, configuration);
-    lease.onRoundConfirmed(1);
+    lease.onRoundConfirmed(1, 100);
     assert.equal(lease.isHeld(1_095, configuration), false);
-    lease.onRoundConfirmed(2);
+    lease.onRoundConfirmed(2, 100);
     assert.equal(lease.isHeld(1_189, configuration), true);
+  });
+
+  it('lasts only as long as a majority has promised, and keeps a longer promise', () => {
+    const lease = new Lease(100);
+    lease.onRoundSent(1, 1_000, configuration);
+    lease.onRoundConfirmed(1, 40);
+    lease.onRoundSent(2, 1_010, configuration);
+    lease.onRoundConfirmed(2, 0);
+    assert.equal(lease.isHeld(1_039, configuration), true);
+    assert.equal(lease.isHeld(1_040, configuration), false);
   });
 
   it('is void in another configuration, until a round of its majority', () => {
     const lease = new Lease(100);
     lease.onRoundSent(1, 1_000, configuration);
-    lease.onRoundConfirmed(1);
+    lease.onRoundConfirmed(1, 100);
     const next = { voters: ['a', 'b', 'c', 'd'], learners: [] };
     assert.equal(lease.isHeld(1_010, next), false);
     lease.onRoundSent(1, 1_020, next);
     assert.equal(lease.isHeld(1_020, next), false);
     lease.onRoundSent(2, 1_030, next);
-    lease.onRoundConfirmed(2);
+    lease.onRoundConfirmed(2, 100);
     assert.equal(lease.isHeld(1_129, next), true);
   });
 
   it('ends with the leadership, whose rounds are not those of the next', () => {
     const lease = new Lease(100);
     lease.onRoundSent(5, 1_000, configuration);
-    lease.onRoundConfirmed(5);
+    lease.onRoundConfirmed(5, 100);
     lease.end();
     assert.equal(lease.isHeld(1_001, configuration), false);
     lease.onRoundSent(1, 1_010, configuration);
-    lease.onRoundConfirmed(5);
+    lease.onRoundConfirmed(5, 100);
     assert.equal(lease.isHeld(1_011, configuration), false);
-    lease.onRoundConfirmed(1);
+    lease.onRoundConfirmed(1, 100);
     assert.equal(lease.isHeld(1_109, configuration), true);
   });
 });
@@ -190,6 +200,55 @@ describe('RaftNode: reads on a lease', () => {
     }
     assert(answeredAlone > 100, `${answeredAlone} reads on the lease of a leader that was cut off`);
   });
+
+  const long = { electionTimeoutMilliseconds: 5000 };
+  const cases = {
+    'the leader has a longer election timeout': { leader: long, followers: {}, later: undefined },
+    'the followers read by rounds': {
+      leader: long,
+      followers: { readMode: 'readIndex' },
+      later: undefined,
+    },
+    'the followers restart with a lower timeout': {
+      leader: long,
+      followers: { ...long, readMode: 'readIndex' },
+      later: {
+        electionTimeoutMilliseconds: 400,
+        heartbeatPeriodMilliseconds: 50,
+        readMode: 'readIndex',
+      },
+    },
+  } as const;
+  for (const [title, { leader, followers, later }] of Object.entries(cases)) {
+    it(`end before another leader is elected, though ${title}`, () => {
+      const cluster = new SimCluster(new SimWorld(1), { raft: { readMode: 'lease' } });
+      const [old, ...others] = cluster.replicas;
+      for (const replica of cluster.replicas) replica.raft = replica === old ? leader : followers;
+      cluster.boot();
+      cluster.untilLeader();
+      cluster.settle();
+      if (!old!.node.isLeader) cluster.untilLeader().node.transferLeadership(old!.id);
+      until(cluster, () => old!.node.isLeader);
+      cluster.world.run(500);
+      cluster.network.isolate(old!.id);
+      for (const replica of later === undefined ? [] : others) {
+        replica.kill();
+        replica.raft = later!;
+        replica.boot();
+      }
+      let answeredAlone = 0;
+      const isReplaced = (): boolean => others.some(({ node }) => node.isLeader);
+      for (let step = 0; step < 1500 && old!.node.isLeader; step += 1) {
+        if (readNow(cluster, old!).fate === 'readable') {
+          assert(!isReplaced(), 'An old lease outlives an election');
+          answeredAlone += 1;
+        }
+        cluster.world.run(10);
+      }
+      assert(answeredAlone > 10, `${answeredAlone} reads on the lease`);
+      until(cluster, isReplaced);
+    });
+  }
 
   it('see what was committed before', () => {
     const cluster = bootCluster(3);

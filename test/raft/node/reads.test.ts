@@ -86,7 +86,7 @@ describe('Reads of a leader', () => {
     const { reads, core } = world;
     core.startedRound = 1;
     reads.onReady(answered, 0);
-    reads.onReady({ ...answered, reads: [{ round: 1, index: 5 }] }, 10);
+    reads.onReady({ ...answered, reads: [{ round: 1, index: 5, promisedMs: 100 }] }, 10);
     world.nowMs = 99;
     reads.request('x');
     world.nowMs = 100;
