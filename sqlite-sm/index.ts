@@ -81,7 +81,8 @@ export {
   slotOf,
 } from './base/slot.js';
 export { rangesOf, type SlotRange, slotsIn } from './base/slot-ranges.js';
-export { applyVersionMax, type Features, featuresAt, featureVersions } from './base/versions.js';
+export { applyVersionMax, featuresAt, featureVersions } from './base/versions.js';
+export type { Features } from './compat/features.js';
 export { SqliteStateMachine } from './compat/released-machine.js';
 export type * from './compat/released-members.js';
 export * from './compat/released-names.js';

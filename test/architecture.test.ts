@@ -65,6 +65,7 @@ const usersOfTypes: Readonly<Record<string, readonly string[]>> = {
   'feeds/values.ts': ['hash', 'json'],
   'generic-commands/sort.ts': ['hash', 'list', 'set', 'sorted-set'],
   'index.ts': ['hash', 'stream', 'string'],
+  'internal.ts': ['json'],
   'machine/key-index.ts': ['stream'],
   'redis-interop/effects/hidden-expiries.ts': ['hash'],
   'redis-interop/import/replicated-commands.ts': ['sorted-set'],
@@ -179,7 +180,7 @@ const layers: readonly { readonly folder: string; readonly may: readonly RegExp[
       ...foldersBelow(name).map((lower) => new RegExp(`^src/${lower}/`)),
       /^(resp|raft|sqlite-sm)\/internal\.ts$/,
       /^resp\/text\/index\.ts$/,
-      ...(name === 'cli' ? [/^papaparse$/] : []),
+      ...(name === 'cli' ? [/^papaparse$/, /^@exodus\/bytes\//] : []),
       // The thread of the databases loads only what it needs.
       ...(name === 'disk' ? [/^(raft\/effects|sqlite-sm\/storage\/disk)\/index\.ts$/] : []),
       /^(pino|yargs|redis-parser)$/,

@@ -8,7 +8,7 @@
 // A new command needs no feature: its row has an `applyVersion`. A released number never changes.
 
 /** The newest version that this program can apply. A newer program wrote any higher one. */
-export const applyVersionMax = 21;
+export const applyVersionMax = 22;
 
 /** The first apply version of each feature. */
 export const featureVersions = {
@@ -190,6 +190,9 @@ export const featureVersions = {
 
   /** Indexes with GEOSHAPE or PAYLOAD_FIELD. */
   shapesAndPayloads: 21,
+
+  /** Indexes whose words are cut by the Unicode rules. */
+  unicodeWords: 22,
 } satisfies Record<string, number>;
 
 /**

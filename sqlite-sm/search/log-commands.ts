@@ -69,22 +69,17 @@ function changedEntries(
   known: CatalogEntry | undefined,
 ): readonly CatalogEntry[] | ErrorReply {
   const { entries } = indexes;
-  const { isExtended, hasShapesOrPayloads } = change;
-  const mark = {
-    ...(isExtended && { isExtended }),
-    ...(hasShapesOrPayloads && { hasShapesOrPayloads }),
-  };
   if (change.kind === 'create') {
     const { id, name, definition } = change;
     if (indexes.find(db, name) !== undefined) return indexExists;
-    return [...entries, { id, db, name, aliases: [], definition, ...mark }];
+    return [...entries, { id, db, name, aliases: [], definition, ...marksOf(change) }];
   }
   if (known === undefined) return indexChanged;
   if (change.kind === 'drop') return entries.filter((each) => each !== known);
   if (change.kind === 'alter') {
     // The marks get the order that `create` gives them, because a restore compares the JSON.
-    const { hasShapesOrPayloads: kept, ...rest } = known;
-    const marks = { ...mark, ...(kept && { hasShapesOrPayloads: kept }) };
+    const { hasShapesOrPayloads: _shapes, hasUnicodeWords: _words, ...rest } = known;
+    const marks = marksOf({ ...known, ...marksOf(change) });
     const altered = { ...rest, id: change.newId, definition: change.definition, ...marks };
     return entries.with(entries.indexOf(known), altered);
   }
@@ -98,6 +93,14 @@ function changedEntries(
     const isAdded = entry === known && kind !== 'removeAlias';
     return { ...entry, aliases: isAdded ? [...aliases, alias] : aliases };
   });
+}
+
+function marksOf({ isExtended, hasShapesOrPayloads, hasUnicodeWords }: FeatureMarks): FeatureMarks {
+  return {
+    ...(isExtended && { isExtended }),
+    ...(hasShapesOrPayloads && { hasShapesOrPayloads }),
+    ...(hasUnicodeWords && { hasUnicodeWords }),
+  };
 }
 
 function refusalOfSize(entries: readonly CatalogEntry[], db: number): ErrorReply | undefined {

@@ -27,6 +27,7 @@ import {
   type WordChange,
   withFields,
 } from '../../sqlite-sm/internal.js';
+import { unknownElsewhereReply } from '../link/index.js';
 import { limits } from '../options/index.js';
 import { awaitDeletion, commit, commitInAll } from './catalog-commit.js';
 import { type ClientCall, randomToken, type SearchClient, type SearchContext } from './context.js';
@@ -38,6 +39,8 @@ type Change = IndexChange | WordChange;
 interface Wish {
   readonly name: string;
   changeOf(entry: CatalogEntry | undefined): Change | ErrorReply;
+  /** What it settles for while a group has members of an earlier release. */
+  readonly fallback?: Wish;
 }
 
 type Parse = (args: Arguments, newId: string) => Wish;
@@ -51,11 +54,17 @@ const nothingToDrop = errorReply('Unknown Index name');
 const parsers: Readonly<Record<string, Parse>> = {
   'ft.create'(args, id) {
     const name = takeName(args);
-    const stored = storedOf(parseCreate(args));
-    return {
-      name,
-      changeOf: (entry) => (entry ? indexExists : { kind: 'create', id, name, ...stored }),
+    const { hasUnicodeWords, ...definition } = parseCreate(args);
+    const creating = (rules: Pick<IndexDefinition, 'hasUnicodeWords'>): Wish => {
+      const stored = storedOf({ ...definition, ...rules });
+      return {
+        name,
+        changeOf: (entry) => (entry ? indexExists : { kind: 'create', id, name, ...stored }),
+      };
     };
+    if (hasUnicodeWords === false) return creating({});
+    const wish = creating({ hasUnicodeWords: true });
+    return hasUnicodeWords ? wish : { ...wish, fallback: creating({}) };
   },
   'ft.alter'(args, newId) {
     const [name, rest] = [takeName(args), args.rest()];
@@ -103,7 +112,7 @@ export function* changeCatalog(
     return yield* commit(context, call.db, { kind, name, words: takeWords(args) });
   }
   if (command === 'ft.del') return yield* deleteDocument(context, client, call, args);
-  const wish = parsers[command]!(args, randomToken(context));
+  let wish = parsers[command]!(args, randomToken(context));
   for (let tries = 1; ; tries++) {
     const entry = yield* readEntry(context, client, call, wish.name);
     if (entry !== undefined && 'kind' in entry) return entry;
@@ -124,7 +133,8 @@ export function* changeCatalog(
     if (!isErrorReply(reply)) {
       return (isDeleting ? yield* awaitDeletion(context, call.db, change.id) : undefined) ?? reply;
     }
-    if (reply.text !== indexChanged.text || tries === triesMax) return reply;
+    if (reply === unknownElsewhereReply && wish.fallback !== undefined) wish = wish.fallback;
+    else if (reply.text !== indexChanged.text || tries >= triesMax) return reply;
   }
 }
 

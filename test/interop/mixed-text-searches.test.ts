@@ -50,6 +50,30 @@ describe('During an upgrade', () => {
     assert.match(await ask(search.replace('lamp', 'light')), /^2,b,/);
   });
 
+  it('from 0.23.2, indexes keep the rules of Redis for words until the last server', async () => {
+    const program = join(releasedBuild('0.23.2'), 'src/holt.cjs');
+    cluster = await ClusterUnderTest.start({ groupCount: 2, program });
+    await succeed('HSET a t garden\nwindow');
+    for (const server of cluster.servers) {
+      await succeed(`FT.CREATE before${server.number} SCHEMA t TEXT`);
+      assert.match(await ask('FT.CREATE asked WORDRULES UNICODE SCHEMA t TEXT'), /^-/);
+      assert.equal(await server.stop(), 0);
+      server.program = mainPath;
+      await server.start();
+      await cluster.converged();
+    }
+    await succeed('FT.CREATE asked WORDRULES UNICODE SCHEMA t TEXT');
+    await succeed('FT.CREATE after SCHEMA t TEXT');
+    for (const [index, word, rules] of [
+      ['before1', 'gardenwindow', 'redis'],
+      ['before3', 'gardenwindow', 'redis'],
+      ['after', 'window', 'unicode'],
+    ]) {
+      assert.equal(await ask(`FT.SEARCH ${index} ${word} NOCONTENT`), '1,a');
+      assert.match(await ask(`FT.INFO ${index}`), new RegExp(`word_rules,${rules}`));
+    }
+  });
+
   it('from 0.21.1, shapes and payloads wait for the last server', async () => {
     const program = join(releasedBuild('0.21.1'), 'src/holt.cjs');
     cluster = await ClusterUnderTest.start({ groupCount: 2, program });

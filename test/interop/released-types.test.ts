@@ -118,7 +118,7 @@ describe('Programs in TypeScript', () => {
     });
   }
 
-  for (const release of ['0.1.0', 'cc2fc00', '0.5.0'] as const) {
+  for (const release of ['0.1.0', 'cc2fc00', '0.5.0', '0.14.3', '0.23.2'] as const) {
     it(`compile if they did with ${release} [slow]`, async () => {
       const types = releasedTypes(release);
       const project = join(types, '../programs');

@@ -24,12 +24,15 @@ export interface CatalogEntry {
   readonly isExtended?: true;
   /** @internal The same for `shapesAndPayloads`. */
   readonly hasShapesOrPayloads?: true;
+  /** @internal The same for `unicodeWords`. */
+  readonly hasUnicodeWords?: true;
 }
 
 /** As in `CatalogEntry`. */
 export interface FeatureMarks {
   readonly isExtended?: true;
   readonly hasShapesOrPayloads?: true;
+  readonly hasUnicodeWords?: true;
 }
 
 /** What belongs to a database. */
@@ -70,6 +73,7 @@ export function applyVersionOfItems(json: Buffer | undefined): number {
   return Math.max(
     versionIf(has('"isExtended":true') || has('"words":['), 'extendedSearch'),
     versionIf(has('"hasShapesOrPayloads":true'), 'shapesAndPayloads'),
+    versionIf(has('"hasUnicodeWords":true'), 'unicodeWords'),
   );
 }
 

@@ -61,6 +61,7 @@ export class SnapshotKeys {
   readonly #isOwned: Uint8Array;
   readonly #spaces: readonly number[];
   readonly #values: RowStatement<ValueRow>;
+  readonly #names: RowStatement<Buffer>;
   readonly #elements: ElementReader;
   readonly #keyspace: Keyspace;
   /** By type. Prepared at the first use, because a file may lack the tables of elements. */
@@ -75,6 +76,7 @@ export class SnapshotKeys {
       this.#values = this.#database.prepareRow(
         'SELECT name, type, CAST(expires_ms AS TEXT), value FROM keys WHERE id = ?',
       );
+      this.#names = this.#database.prepareColumn('SELECT name FROM keys WHERE id = ?');
       // Otherwise each statement would lock the file again.
       this.#database.execute('BEGIN');
     } catch (error) {
@@ -115,6 +117,10 @@ export class SnapshotKeys {
       const elementsEndMs = collection === null ? never : this.#lastExpiry(type, collection);
       yield { id, name, endMs: Math.min(expiresMs ?? never, elementsEndMs) };
     }
+  }
+
+  name(id: number): Buffer {
+    return this.#names.get(id)!;
   }
 
   value(id: number): SnapshotValue {

@@ -90,8 +90,11 @@ export class HitContents {
       const text = this.#valueOf(document, source, values);
       if (text === undefined) continue;
       const isJson = this.#hasArrays || (document.isJson && !values[0]?.startsWith('"'));
-      texts.push({ name, field, text, isJson, language: languageOf(document, this.#definition) });
-      byteLength += text.length + 64;
+      const language = languageOf(document, this.#definition);
+      const strings = isJson ? [] : values.slice(1).filter((value) => value.startsWith('"'));
+      const others = strings.map(unquoted);
+      texts.push({ name, field, text, isJson, language, others });
+      for (const each of [text, ...others]) byteLength += each.length + 64;
     }
     return { fields, texts, byteLength };
   }

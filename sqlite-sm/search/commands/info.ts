@@ -123,6 +123,7 @@ function replyOf(entry: CatalogEntry, sizes: Sizes, failure: InfoPart['failure']
         ['last indexing error key', bufferOf(failure?.key ?? 'N/A')],
       ]),
     ],
+    ['word_rules', definition.hasUnicodeWords ? 'unicode' : 'redis'],
   ]);
 }
 

@@ -203,7 +203,7 @@ export class SegmentWriter {
 
   #beginText(at: number, field: TextField, text: Bytes, language: string): void {
     this.segment.tokens.add(at, tokenBits.field);
-    this.#words.reset(text, language);
+    this.#words.reset(text, language, this.#definition);
     if (text !== '' || !field.indexesEmpty) return;
     this.#addOccurrence(this.segment.dictionary.addText(spaces.word, ''), 0, at, 0);
   }

@@ -1,4 +1,5 @@
-// SUMMARIZE: chooses the passages of a text that have the most words of the query.
+// SUMMARIZE: chooses the passages of a text that have the most words of the query. Words that are
+// in the order of the query and next to each other count most, because they may be its phrase.
 
 import type { Work } from '../../base/work.js';
 import { Best } from '../base/sorting.js';
@@ -12,29 +13,38 @@ export interface Fragment {
 }
 
 interface Candidate extends Fragment {
+  readonly followerCount: number;
   readonly distinctCount: number;
   readonly matchCount: number;
 }
 
 /** In the order of the text. They do not overlap. None if no word matches. */
-export function* fragmentsOf({ terms, count }: FoundWords, summary: Summary): Work<Fragment[]> {
+export function* fragmentsOf(words: FoundWords, summary: Summary): Work<Fragment[]> {
+  const { terms, follows, count } = words;
   const { fragmentCount, wordCount } = summary;
   const best = new Best<Candidate>(
     fragmentCount,
-    (a, b) => b.distinctCount - a.distinctCount || b.matchCount - a.matchCount || a.first - b.first,
+    (a, b) =>
+      b.followerCount - a.followerCount ||
+      b.distinctCount - a.distinctCount ||
+      b.matchCount - a.matchCount ||
+      a.first - b.first,
   );
   for (let first = 0; first < count; first++) {
     if (first % 16_384 === 0) yield;
     if (terms[first] === 0) continue;
     const distinct = new Set<number>();
-    let [last, matchCount] = [first, 0];
-    for (let at = first; at < Math.min(count, first + wordCount); at++) {
+    let [last, matchCount, followerCount] = [first, 0, 0];
+    const end = Math.min(count, first + wordCount);
+    const cutAt = beginOfSequenceAcross(words, first, end);
+    for (let at = first; at < cutAt; at++) {
       if (terms[at] === 0) continue;
       distinct.add(terms[at]!);
       matchCount++;
+      if (at > first) followerCount += follows[at]!;
       last = at;
     }
-    best.offer({ first, end: last + 1, distinctCount: distinct.size, matchCount });
+    best.offer({ first, end: last + 1, followerCount, distinctCount: distinct.size, matchCount });
     first = last;
     yield;
   }
@@ -48,4 +58,17 @@ export function* fragmentsOf({ terms, count }: FoundWords, summary: Summary): Wo
     });
   }
   return fragments;
+}
+
+/** Stop words that may lie between two words of a phrase, as far as passages are concerned. */
+const gapMax = 4;
+
+/** `end`, or the begin of a sequence that crosses it. That is then left to the next passage. */
+function beginOfSequenceAcross({ terms, follows, count }: FoundWords, first: number, end: number) {
+  let next = end;
+  while (next < Math.min(count, end + gapMax) && terms[next] === 0) next++;
+  if (next === count || follows[next] !== 1) return end;
+  let begin = end - 1;
+  while (begin > first && (terms[begin] === 0 || follows[begin] === 1)) begin--;
+  return begin > first ? begin : end;
 }

@@ -19,6 +19,8 @@ export interface FieldText {
   readonly language: string;
   /** The text is JSON, whose strings are rewritten. */
   readonly isJson: boolean;
+  /** The other strings at its JSON path. If `text` has no match, the first with one is shown. */
+  readonly others?: readonly Bytes[];
 }
 
 const chunkBytes = 16 * 1024;
@@ -74,8 +76,18 @@ export class Highlighter {
 
   *rewrite(value: FieldText, bytesMax: number): Work<Buffer> {
     const output = new Output(bytesMax);
-    yield* value.isJson ? this.#writeJson(output, value) : this.#write(output, value);
+    if (value.isJson) yield* this.#writeJson(output, value);
+    else yield* this.#write(output, { ...value, text: yield* this.#matchingText(value) });
     return output.finish();
+  }
+
+  *#matchingText({ text, others = [], field, language }: FieldText): Work<Bytes> {
+    for (const each of others.length > 0 ? [text, ...others] : []) {
+      const { terms } = yield* this.#finder.find(each, field, language);
+      if (terms.some((term) => term > 0)) return each;
+      yield;
+    }
+    return text;
   }
 
   *#writeJson(output: Output, value: FieldText): Work {

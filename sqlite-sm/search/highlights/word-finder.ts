@@ -16,14 +16,18 @@ export class FoundWords {
   ends: Uint32Array = new Uint32Array(0);
   /** Which term of the query each matches, counted from 1. 0: none. */
   terms: Uint16Array = new Uint16Array(0);
+  /** 1 if the word before it, apart from stop words, matches the term before its own. */
+  follows: Uint8Array = new Uint8Array(0);
   count = 0;
 
-  add(start: number, end: number, term: number): void {
+  add(start: number, end: number, term: number, follows: boolean): void {
     if (this.count === this.starts.length) {
       this.starts = grown(this.starts, 0);
       this.ends = grown(this.ends, 0);
       this.terms = grown(this.terms, 0);
+      this.follows = grown(this.follows, 0);
     }
+    this.follows[this.count] = Number(follows);
     this.starts[this.count] = start;
     this.ends[this.count] = end;
     this.terms[this.count++] = term;
@@ -57,7 +61,9 @@ export class WordFinder {
     const words = this.#words;
     const found = new FoundWords();
     const known = new Map<Bytes, number>();
-    for (words.reset(text, language); words.next(); ) {
+    const stopWords = stopWordsOf(this.#definition);
+    let previous = 0;
+    for (words.reset(text, language, this.#definition); words.next(); ) {
       if (words.length === 0 || found.count % 128 === 127) yield;
       if (words.length === 0) continue;
       const { word, bigram } = words;
@@ -69,7 +75,9 @@ export class WordFinder {
       }
       const ofBigram = bigram === '' ? 0 : numberIn(this.#terms.stem.get(bigram), field);
       if (ofBigram > 0) found.terms[found.count - 1] ||= ofBigram;
-      found.add(words.start, words.end, ofBigram || term);
+      const number = ofBigram || term;
+      found.add(words.start, words.end, number, previous > 0 && number === previous + 1);
+      if (number > 0 || !stopWords.has(word)) previous = number;
     }
     return found;
   }

@@ -10,7 +10,7 @@ import { hasSlowStemmer, isLanguage, queryStemOf } from '../text/stems.js';
 import { stopWordsOf } from '../text/stop-words.js';
 import { synonymsOf } from '../text/synonyms.js';
 import { cut } from '../text/utf8.js';
-import { normalWord, Words } from '../text/words.js';
+import { indexedWord, normalWord, Words } from '../text/words.js';
 import type { Scope } from './fields.js';
 import { expanded, none } from './nodes.js';
 import type { QueryOptions } from './options.js';
@@ -21,6 +21,8 @@ import type { Query, TextTerm } from './syntax.js';
 export interface Piece {
   text: Bytes;
   readonly isCjk: boolean;
+  /** As FT.SYNUPDATE has stored it, if the case of `text` was folded further. */
+  readonly lowerCase?: Bytes;
 }
 
 /** Words that are stemmed. The stemmer for English is much faster than the others. */
@@ -67,18 +69,23 @@ export class WordExpander {
 
   /** Divides what the syntax takes for one word. It has no escapes any more. */
   *piecesOf(text: Bytes): Work<Piece[]> {
-    if (!isCjk(this.#language) || isAscii(text)) return [{ text: normalWord(text), isCjk: false }];
+    const [language, definition] = [this.#language, this.#definition];
+    if (isAscii(text) || !(isCjk(language) || definition.hasUnicodeWords)) {
+      return [{ text: indexedWord(text, language, definition), isCjk: false }];
+    }
     const pieces: Piece[] = [];
     const escaped = cut(text, dividedBytesMax).replace(/[^\w\x80-\xff]/g, '\\$&');
     yield* this.#visitWords(escaped, ({ word, bigram, isCharacter }) => {
       if (bigram !== '') pieces.at(-1)!.text += word;
       else pieces.push({ text: word, isCjk: isCharacter });
     });
-    return pieces;
+    const [only] = pieces;
+    if (only === undefined || pieces.length > 1 || !definition.hasUnicodeWords) return pieces;
+    return [{ ...only, lowerCase: normalWord(text) }];
   }
 
   /** The piece, and unless VERBATIM the words with its stem or its sound, and its synonyms. */
-  *expand({ text, isCjk: isPhrase }: Piece, scope: Scope): Work<Query> {
+  *expand({ text, isCjk: isPhrase, lowerCase = text }: Piece, scope: Scope): Work<Query> {
     const { fields, phonetic } = scope;
     const { isVerbatim, expander } = this.#options;
     const uses = (name: typeof expander) => expander === 'DEFAULT' || expander === name;
@@ -93,16 +100,28 @@ export class WordExpander {
     const sound = phonetic.length > 0 && uses('PHONETIC') ? soundOf(text) : undefined;
     if (sound !== undefined) parts.push({ kind: 'stem', text: sound, fields: phonetic });
     if (!synonyms) return expanded(parts);
-    for (const synonym of yield* synonymsOf(synonyms.list, text, itemCountMax)) {
-      this.#scanner.countItem();
-      synonyms.usedCount++;
-      const isWord = !synonym.includes(' ') && !this.splits(synonym);
-      parts.push(
-        isWord ? { kind: 'word', text: synonym, fields } : yield* this.phrase(synonym, scope),
-      );
-      yield;
+    for (const spelling of new Set([text, lowerCase])) {
+      for (const synonym of yield* synonymsOf(synonyms.list, spelling, itemCountMax)) {
+        this.#scanner.countItem();
+        synonyms.usedCount++;
+        parts.push(...(yield* this.#termsOfSynonym(synonym, scope)));
+        yield;
+      }
     }
     return expanded(parts);
+  }
+
+  /** With the Unicode rules, `t-shirt` finds its two words, and also the escaped `t\-shirt`. */
+  *#termsOfSynonym(synonym: Bytes, scope: Scope): Work<Query[]> {
+    if (synonym.includes(' ') || this.splits(synonym)) return [yield* this.phrase(synonym, scope)];
+    const word: Query = { kind: 'word', text: synonym, fields: scope.fields };
+    if (!this.#definition.hasUnicodeWords || !/\W/.test(synonym)) return [word];
+    const phrase = yield* this.phrase(synonym, scope);
+    // Of `c++` only `c` would be left, which means something else.
+    if (phrase.kind === 'near' || !/[^\w\x80-\xff]/.test(synonym)) {
+      return phrase.kind === 'word' ? [phrase] : [word, phrase];
+    }
+    return [word];
   }
 
   /** The words that have its stem, and its stem as a word. */
@@ -135,7 +154,7 @@ export class WordExpander {
   *#visitWords(text: Bytes, onWord: (words: Words) => void): Work {
     const words = spareWords ?? new Words();
     spareWords = undefined;
-    for (words.reset(text, this.#language); words.next(); ) {
+    for (words.reset(text, this.#language, this.#definition); words.next(); ) {
       this.#scanner.countItem();
       if (words.length === 0 || this.#scanner.isPauseDue(words.length)) yield;
       if (words.length > 0) onWord(words);

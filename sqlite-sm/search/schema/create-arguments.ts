@@ -75,6 +75,11 @@ function readOption(args: Arguments, definition: Writable<IndexDefinition>): voi
     if (!args.accept('ENABLE') && !args.accept('DISABLE')) {
       throw new SearchError('INDEXALL must be followed by ENABLE or DISABLE');
     }
+  } else if (args.accept('WORDRULES')) {
+    definition.hasUnicodeWords = args.accept('UNICODE');
+    if (!definition.hasUnicodeWords && !args.accept('REDIS')) {
+      throw new SearchError('WORDRULES must be followed by UNICODE or REDIS');
+    }
   } else if (args.accept('SCORE')) {
     definition.score = args.number('SCORE');
     if (definition.score < 0 || definition.score > 1) throw new SearchError('Invalid score');

@@ -21,6 +21,11 @@ export interface IndexDefinition {
   readonly scoreField?: Bytes;
   /** @internal The identifier of the value for WITHPAYLOADS and the scorer HAMMING. */
   readonly payloadField?: Bytes;
+  /**
+   * @internal Words are cut by the Unicode rules instead of those of Redis (text/words.ts). It is
+   * stored only if it is true. `parseCreate` sets it only if FT.CREATE names the rules.
+   */
+  readonly hasUnicodeWords?: boolean;
   /** In lower case. Left out: the default ones. */
   readonly stopWords?: readonly Bytes[];
   /** Flags of FT.CREATE, for FT.INFO. */
@@ -47,11 +52,15 @@ export function definitionAt(entry: CatalogEntry, features: Features): IndexDefi
 
 /** The features that a group needs for such an index. */
 export function featureMarksOf(definition: IndexDefinition): FeatureMarks {
-  const { language, fields, payloadField } = definition;
+  const { language, fields, payloadField, hasUnicodeWords } = definition;
   const isExtended =
     !languages.has(language) || fields.some((field) => 'phonetic' in field || 'vamana' in field);
   const hasShapesOrPayloads = payloadField !== undefined || fields.some(isShapeField);
-  return { ...(isExtended && { isExtended }), ...(hasShapesOrPayloads && { hasShapesOrPayloads }) };
+  return {
+    ...(isExtended && { isExtended }),
+    ...(hasShapesOrPayloads && { hasShapesOrPayloads }),
+    ...(hasUnicodeWords && { hasUnicodeWords }),
+  };
 }
 
 export function isShapeField(field: Field): boolean {

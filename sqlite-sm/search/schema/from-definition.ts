@@ -14,6 +14,7 @@ import { type FlagMembers, fieldFlags } from './field-arguments.js';
 export function argumentsOfDefinition(definition: IndexDefinition): Bytes[] {
   const { keyType, prefixes, language, score, stopWords, options, fields } = definition;
   return [
+    ...(definition.hasUnicodeWords ? ['WORDRULES', 'UNICODE'] : []),
     'ON',
     keyType,
     'PREFIX',
@@ -31,6 +32,11 @@ export function argumentsOfDefinition(definition: IndexDefinition): Bytes[] {
     'SCHEMA',
     ...fields.flatMap(fieldArguments),
   ];
+}
+
+/** For an index that is to keep its results: one that names no rules has had those of Redis. */
+export function withWordRules(args: readonly Bytes[]): Bytes[] {
+  return args[0] === 'WORDRULES' ? [...args] : ['WORDRULES', 'REDIS', ...args];
 }
 
 function fieldArguments(field: Field): Bytes[] {

@@ -20,7 +20,7 @@ const keyOptions = {
   score_field: 'SCORE_FIELD',
   payload_field: 'PAYLOAD_FIELD',
 };
-/** Older versions report it for every index. */
+/** Older versions of Redis use it for every index of hashes, and also report it for JSON. */
 const defaultPayloadField = '__payload';
 
 const vectorAttributes = { data_type: 'TYPE', dim: 'DIM', distance_metric: 'DISTANCE_METRIC' };
@@ -37,13 +37,15 @@ const graphSettings = new Map([
 export function createArgumentsOf(info: unknown): Bytes[] {
   const index = pairsOf(listOf(info, 'pairs'));
   const keys = pairsOf(listIn(index, 'index_definition'));
-  const args = ['ON', textIn(keys, 'key_type'), 'PREFIX'].concat(
+  const rules = index.get('word_rules') === 'unicode' ? ['WORDRULES', 'UNICODE'] : [];
+  const args = [...rules, 'ON', textIn(keys, 'key_type'), 'PREFIX'].concat(
     counted(textsIn(keys, 'prefixes')),
   );
   for (const [name, option] of Object.entries(keyOptions)) {
     if (!keys.has(name)) continue;
     const value = textIn(keys, name);
-    if (name !== 'payload_field' || value !== defaultPayloadField) args.push(option, value);
+    const isUnused = value === defaultPayloadField && textIn(keys, 'key_type') !== 'HASH';
+    if (name !== 'payload_field' || !isUnused) args.push(option, value);
   }
   return args.concat(
     textsIn(index, 'index_options'),
@@ -56,7 +58,10 @@ export function createArgumentsOf(info: unknown): Bytes[] {
 /** Whether two valid lists of such arguments give the same FT.INFO, which fills in defaults. */
 export function isSameIndex(...both: [readonly Bytes[], readonly Bytes[]]): boolean {
   const [one, other] = both.map((args) => {
-    const definition = parseCreate(new Arguments(args));
+    const { payloadField, ...rest } = parseCreate(new Arguments(args));
+    // Imports before 0.24.0 have dropped it, and repeating one must not find a conflict.
+    const isDefault = payloadField === undefined || payloadField === defaultPayloadField;
+    const definition = isDefault ? rest : { ...rest, payloadField };
     const stopWords = definition.stopWords?.toSorted();
     return JSON.stringify([describeIndex('', definition), stopWords]);
   });

@@ -3,6 +3,7 @@
 // so that all replicas find the same hits, whatever the Unicode version of their Node.js.
 
 import type { Bytes } from '../base/bytes.js';
+import { byteLengthOf } from './unicode.js';
 import { isContinuation } from './utf8.js';
 
 export function isCjk(language: string): boolean {
@@ -34,16 +35,14 @@ const ranges = [
   [0x20000, 0x3ffff, cjkCharacter],
 ] as const;
 
-/** The bytes of a character whose first one is at least `cjkByteMin`. */
-export function wideLengthOf(first: number): number {
-  return first < 0xf0 ? 3 : 4;
-}
-
-/** For such a character: one of the constants above, or the ASCII character that it stands for. */
+/**
+ * For a character whose first byte is at least `cjkByteMin`: one of the constants above, or the
+ * ASCII character that it stands for.
+ */
 export function classAt(text: Bytes, start: number): number {
   const first = text.charCodeAt(start);
   let code = first & 0x0f;
-  for (let at = start + 1; at < start + wideLengthOf(first); at++) {
+  for (let at = start + 1; at < start + byteLengthOf(first); at++) {
     if (!isContinuation(text.charCodeAt(at))) return otherCharacter;
     code = (code << 6) | (text.charCodeAt(at) & 0x3f);
   }

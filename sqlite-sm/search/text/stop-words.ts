@@ -1,7 +1,8 @@
 import type { Bytes } from '../base/bytes.js';
+import { indexedWord, type WordRules } from './words.js';
 
 /** The part of an index's definition that selects its stop words. */
-interface StopWordOptions {
+interface StopWordOptions extends WordRules {
   readonly stopWords?: readonly Bytes[];
 }
 
@@ -15,11 +16,12 @@ const defaultStopWords: ReadonlySet<Bytes> = new Set(
 const sets = new WeakMap<readonly Bytes[], ReadonlySet<Bytes>>();
 
 /** The words that vanish from documents and queries. */
-export function stopWordsOf({ stopWords }: StopWordOptions): ReadonlySet<Bytes> {
+export function stopWordsOf(options: StopWordOptions): ReadonlySet<Bytes> {
+  const { stopWords } = options;
   if (stopWords === undefined) return defaultStopWords;
   let set = sets.get(stopWords);
   if (set === undefined) {
-    set = new Set(stopWords);
+    set = new Set(stopWords.map((word) => indexedWord(word, '', options)));
     sets.set(stopWords, set);
   }
   return set;

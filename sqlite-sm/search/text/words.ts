@@ -1,11 +1,16 @@
-// Cuts text into words as Redis does: at space, tab and the punctuation of ASCII except `_`. A
-// backslash protects the byte behind it. Control characters, also newlines, vanish without ending
-// the word. cjk.ts has the further rules for Chinese, Japanese and Korean.
+// Cuts text into words, by one of two sets of rules.
+//
+// Those of Redis cut at space, tab and the punctuation of ASCII except `_`. A backslash protects
+// the byte behind it. Control characters, also newlines, vanish without ending the word.
+//
+// The Unicode rules also cut at control characters and at the characters that unicode.ts lists, and
+// fold case. cjk.ts has the further rules for Chinese, Japanese and Korean, which add to both.
 
 import { Buffer } from 'node:buffer';
 import type { Bytes } from '../base/bytes.js';
 import { lowerCase } from './case.js';
-import { cjkByteMin, cjkCharacter, classAt, isCjk, otherCharacter, wideLengthOf } from './cjk.js';
+import { cjkByteMin, cjkCharacter, classAt, isCjk, otherCharacter } from './cjk.js';
+import { byteLengthOf, characterKinds, foldCase, kindAt, leadingByteMin } from './unicode.js';
 import { cut } from './utf8.js';
 
 /** Saved indexes record it, because lower case follows the runtime's version of Unicode. */
@@ -19,15 +24,27 @@ const stepBytes = 64 * 1024;
 const separator = -1;
 const control = -2;
 const backslash = -3;
+/** It ends a word, but not a sequence of Chinese, Japanese or Korean characters. */
+const lineBreak = -4;
+const symbol = -5;
+const character = -6;
 
 /** For each byte: its lower case if it is a part of words, or one of the constants above. */
 const classes = Int16Array.from({ length: 256 }, (_, byte) => {
-  const character = String.fromCharCode(byte);
+  const text = String.fromCharCode(byte);
   if (byte >= 0x80) return byte;
-  if (/\w/.test(character)) return character.toLowerCase().charCodeAt(0);
-  if (character === '\\') return backslash;
-  return /[\t -~]/.test(character) ? separator : control;
+  if (/\w/.test(text)) return text.toLowerCase().charCodeAt(0);
+  if (text === '\\') return backslash;
+  return /[\t -~]/.test(text) ? separator : control;
 });
+const unicodeClasses = classes.map((each) => (each === control ? lineBreak : each));
+/** The lower case of its `I` is not in ASCII, and is left to `foldCase`. */
+const turkishClasses = unicodeClasses.with(0x49, 0x49);
+
+/** The part of an index's definition that selects its rules. */
+export interface WordRules {
+  readonly hasUnicodeWords?: boolean;
+}
 
 /** Whether the byte is a part of a word without a backslash before it. */
 export function isWordByte(byte: number): boolean {
@@ -37,6 +54,12 @@ export function isWordByte(byte: number): boolean {
 /** The form in which a word, without its escapes, is indexed. */
 export function normalWord(word: Bytes): Bytes {
   return cut(lowerCase(cut(word, wordBytesMax)), wordBytesMax);
+}
+
+/** As `normalWord`, by the rules of an index. */
+export function indexedWord(word: Bytes, language: string, rules: WordRules): Bytes {
+  if (rules.hasUnicodeWords !== true) return normalWord(word);
+  return cut(foldCase(cut(word, wordBytesMax), language), wordBytesMax);
 }
 
 export class Words {
@@ -52,15 +75,24 @@ export class Words {
   /** If it follows another such character directly: both. Otherwise empty. */
   bigram: Bytes = '';
   #lastCharacter: Bytes = '';
+  #language = '';
+  #rules: WordRules = {};
   #isCjk = false;
+  #isUnicode = false;
+  #classes = classes;
   #text: Bytes = '';
   #at = 0;
   /** Of a word that the last call has not finished: its length, and the OR of its bytes. */
   #begunLength = 0;
   #begunBits = 0;
 
-  reset(text: Bytes, language = ''): void {
+  reset(text: Bytes, language = '', rules: WordRules = {}): void {
+    this.#language = language;
+    this.#rules = rules;
     this.#isCjk = isCjk(language);
+    this.#isUnicode = rules.hasUnicodeWords === true;
+    const ofUnicode = language === 'turkish' ? turkishClasses : unicodeClasses;
+    this.#classes = this.#isUnicode ? ofUnicode : classes;
     this.#lastCharacter = '';
     this.#text = text;
     this.#at = 0;
@@ -77,27 +109,28 @@ export class Words {
     let length = this.#begunLength;
     let bits = this.#begunBits;
     const end = Math.min(text.length, at - (at % stepBytes) + stepBytes);
-    const wideMin = this.#isCjk ? cjkByteMin : 256;
+    const table = this.#classes;
+    const wideMin = this.#isUnicode ? leadingByteMin : this.#isCjk ? cjkByteMin : 256;
     this.isCharacter = false;
     this.bigram = '';
     for (; at < end; at++) {
       if (length === 0) this.start = at;
-      let byte = classes[text.charCodeAt(at)]!;
-      const wide = byte < wideMin ? otherCharacter : classAt(text, at);
-      if (wide !== otherCharacter) {
-        const isLetter = wide !== cjkCharacter && isWordByte(wide);
-        if (!isLetter && length > 0) break;
-        if (wide === cjkCharacter) return this.#takeCharacter(at + wideLengthOf(byte));
-        byte = isLetter ? classes[wide]! : separator;
-        at += 2;
+      let byte = table[text.charCodeAt(at)]!;
+      const wide = byte < wideMin ? undefined : this.#classAt(at);
+      if (wide !== undefined) {
+        if (wide < 0 && wide !== control && length > 0) break;
+        const next = at + byteLengthOf(byte);
+        if (wide === character || wide === symbol) return this.#takeAlone(next, wide === character);
+        byte = wide;
+        at = next - 1;
       }
       if (byte < 0) {
-        if (byte === separator && length > 0) break;
+        if ((byte === separator || byte === lineBreak) && length > 0) break;
         if (byte === separator) this.#lastCharacter = '';
         if (byte !== backslash || at + 1 === text.length) continue;
         if (text.charCodeAt(at + 1) >= wideMin) continue;
         byte = text.charCodeAt(++at);
-        if (isWordByte(byte)) byte = classes[byte]!;
+        if (isWordByte(byte)) byte = table[byte]!;
       }
       if (length > wordBytesMax) continue;
       buffer[length++] = byte;
@@ -109,18 +142,36 @@ export class Words {
     this.#begunLength = isPaused ? length : 0;
     this.#begunBits = isPaused ? bits : 0;
     if (isPaused) this.length = 0;
-    else if (bits < 0x80) this.length = Math.min(length, wordBytesMax);
-    else this.length = buffer.write(normalWord(buffer.toString('latin1', 0, length)), 'latin1');
+    else if (bits < 0x80 && table !== turkishClasses) this.length = Math.min(length, wordBytesMax);
+    else {
+      const word = indexedWord(buffer.toString('latin1', 0, length), this.#language, this.#rules);
+      this.length = buffer.write(word, 'latin1');
+    }
     return isPaused || length > 0;
   }
 
-  #takeCharacter(end: number): true {
-    const character = this.#text.slice(this.start, end);
-    for (let at = 0; at < character.length; at++) this.#buffer[at] = character.charCodeAt(at);
-    this.length = character.length;
-    this.isCharacter = true;
-    this.bigram = this.#lastCharacter && this.#lastCharacter + character;
-    this.#lastCharacter = character;
+  /** As in `classes`, for a character beyond ASCII. Undefined: its bytes are a part of words. */
+  #classAt(at: number): number | undefined {
+    const text = this.#text;
+    if (this.#isCjk && text.charCodeAt(at) >= cjkByteMin) {
+      const found = classAt(text, at);
+      if (found === cjkCharacter) return character;
+      if (found !== otherCharacter) return isWordByte(found) ? classes[found] : separator;
+    }
+    const kind = this.#isUnicode ? kindAt(text, at) : characterKinds.letter;
+    if (kind === characterKinds.letter) return undefined;
+    if (kind === characterKinds.separator) return separator;
+    return kind === characterKinds.symbol ? symbol : control;
+  }
+
+  /** A character that is a word by itself. */
+  #takeAlone(end: number, isCharacter: boolean): true {
+    const word = this.#text.slice(this.start, end);
+    for (let at = 0; at < word.length; at++) this.#buffer[at] = word.charCodeAt(at);
+    this.length = word.length;
+    this.isCharacter = isCharacter;
+    this.bigram = isCharacter && this.#lastCharacter !== '' ? this.#lastCharacter + word : '';
+    this.#lastCharacter = isCharacter ? word : '';
     this.#at = end;
     return true;
   }

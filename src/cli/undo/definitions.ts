@@ -2,7 +2,11 @@
 // synonyms and dictionaries. Names and values are latin1.
 
 import { isDeepStrictEqual } from 'node:util';
-import { argumentsOfDefinition, type CatalogItem } from '../../../sqlite-sm/internal.js';
+import {
+  argumentsOfDefinition,
+  type CatalogItem,
+  withWordRules,
+} from '../../../sqlite-sm/internal.js';
 import { type Endpoint, isError, type Result } from '../import/endpoint.js';
 import { isIndex, listIndexes, repairIndex } from '../import/indexes/holt-indexes.js';
 import { textsOf } from '../import/indexes/source-indexes.js';
@@ -117,7 +121,8 @@ const writers: Readonly<Record<Definition['kind'], Writer>> = {
     // A transaction changes all groups or none.
     return refusalOf(await withRetries(() => holt.transact([['FUNCTION', ...words.map(bytesOf)]])));
   },
-  async index(holt, { action, definition: { db, name, value: args } }, report) {
+  async index(holt, { action, definition: { db, name, value } }, report) {
+    const args = withWordRules(value);
     if (action === 'delete') return repairIndex(holt, { db, name, kind: 'extra' });
     if (action === 'restore') return repairIndex(holt, { db, name, args, kind: 'missing' });
     // Dropping an index drops its aliases and synonyms.

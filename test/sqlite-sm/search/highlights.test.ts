@@ -50,6 +50,25 @@ describe('HIGHLIGHT and SUMMARIZE', () => {
     assert.deepEqual(summary('*', 1), ['t', 'w0 w1 w2 w3']);
   });
 
+  it('choose the passage with the phrase, and do not divide it', () => {
+    const summary = (text: string, query: string) =>
+      String(ask(indexed(text), 'FT.SEARCH', query, 'SUMMARIZE FRAGS 1 LEN 6 SEPARATOR |')[2]);
+    const filler = ' word'.repeat(30);
+    assert.match(
+      summary(`red roof and wine cellar${filler} we drank red wine`, '"red wine"'),
+      /red wine/,
+    );
+    assert.match(summary(`wine w1 w2 w3 w4 red wine${filler}`, '"red wine"'), /red wine/);
+    assert.match(summary(`tea cup${filler} a cup of tea`, '"cup of tea"'), /cup of tea/);
+  });
+
+  it('show the element of an array that has matched', () => {
+    const harness = indexed('', 'ON JSON SCHEMA $.l[*] AS l TEXT');
+    harness.run('JSON.SET', 'j', '$', '{"l":["a dog",null,"a fox"]}');
+    const reply = ask(harness, 'FT.SEARCH', 'fox', 'HIGHLIGHT TAGS [ ] RETURN 1 l');
+    assert.deepEqual(reply[2], ['l', 'a [fox]']);
+  });
+
   it('keep the arrays of a document valid JSON', () => {
     const harness = indexed('', 'ON JSON SCHEMA $.t AS t TEXT $.l AS l TEXT');
     const json = JSON.stringify({ t: 'a "fox"', l: ['x\\', null, 'red\tfox'] });

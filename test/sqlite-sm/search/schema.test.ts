@@ -196,7 +196,9 @@ describe('The description of an index', () => {
 
   it('may have what only Redis reports', () => {
     const reply = described('GEO', ['payload_field', '__payload', 'indexes_all', 'false']);
-    assert.equal(createArgumentsOf(reply).join(' '), 'ON HASH PREFIX 1 p SCHEMA f GEO');
+    const args = createArgumentsOf(reply);
+    assert.equal(args.join(' '), 'ON HASH PREFIX 1 p PAYLOAD_FIELD __payload SCHEMA f GEO');
+    assert(isSameIndex(args, 'PREFIX 1 p SCHEMA f GEO'.split(' ')));
   });
 
   it('is refused if it lacks something, or has what Holt lacks', () => {

@@ -11,6 +11,7 @@ import {
   membership,
   parseCreate,
   SearchError,
+  withWordRules,
 } from '../../../../sqlite-sm/internal.js';
 import type { RawReply } from '../../../cluster/index.js';
 import { type Endpoint, isError, type Result } from '../endpoint.js';
@@ -110,7 +111,7 @@ export function synonymsIn(dump: RawReply): string[] {
 function argumentsOf(info: Result): readonly string[] | Error {
   if (isError(info)) return info;
   try {
-    const args = createArgumentsOf(textsOf(info));
+    const args = withWordRules(createArgumentsOf(textsOf(info)));
     compileKeyFilter(parseCreate(new Arguments(args)));
     return args;
   } catch (error) {
