@@ -1,4 +1,5 @@
-// `holt export`: writes all data as an RDB file, which Redis and Valkey load, or as JSON Lines.
+// `holt export`: writes all data as an RDB file, which Redis and Valkey load, or as JSON Lines or
+// CSV.
 //
 // A running cluster makes the file itself, as for `redis-cli --rdb`. From a backup or a stopped
 // server it is made here. The file gets its name only when it is complete and on the disk.
@@ -44,6 +45,7 @@ import { fullDiskError, onDisk } from './disk-error.js';
 import { UsageError } from './exit.js';
 import type { ServerArguments } from './find-server.js';
 import { intactSources } from './intact-sources.js';
+import { writeCsv } from './load/write-csv.js';
 import { writeJsonLines } from './load/write-export.js';
 import { bytesToRead, inMebibytes, Progress } from './progress.js';
 import { receiveRdbFile } from './rdb-receiver.js';
@@ -70,11 +72,12 @@ export const exportOptions = {
       'each has a part',
   },
   format: {
-    choices: ['rdb', 'jsonl'],
-    describe: 'An RDB file, or JSON Lines for `holt import` and other programs',
+    choices: ['rdb', 'jsonl', 'csv'],
+    describe:
+      'An RDB file, JSON Lines for `holt import` and other programs, or CSV for spreadsheets',
     defaultDescription: 'rdb',
   },
-  match: repeatable('For JSON Lines: only the keys that match a pattern, as in KEYS. Repeatable'),
+  match: repeatable('For JSON Lines and CSV: only the keys that match a pattern. Repeatable'),
   for: {
     choices: rdbFormats,
     default: rdbFormats[0],
@@ -97,13 +100,16 @@ export async function runExport(args: ExportArguments): Promise<void> {
       'Give either --connect for a running cluster, or --from for a backup or a stopped server',
     );
   }
-  const isJsonLines = args.format === 'jsonl';
-  if (args.match !== undefined && !isJsonLines)
-    throw new UsageError('--match needs --format jsonl');
+  const isText = args.format === 'jsonl' || args.format === 'csv';
+  if (args.match !== undefined && !isText) {
+    throw new UsageError('--match needs --format jsonl or --format csv');
+  }
   // The lines are made from the kind of RDB file that holds everything.
-  if (isJsonLines) args = { ...args, for: 'redis-8.8', withModules: true };
+  if (isText) args = { ...args, for: 'redis-8.8', withModules: true };
   else if (args.format === undefined && /\.(json|jsonl|ndjson)$/i.test(args.to)) {
     process.stderr.write('warning: this writes an RDB file. For JSON Lines, give --format jsonl\n');
+  } else if (args.format === undefined && /\.csv$/i.test(args.to)) {
+    process.stderr.write('warning: this writes an RDB file. For CSV, give --format csv\n');
   }
   const progress = new Progress();
   const upload = await fileUploader(args, progress);
@@ -141,12 +147,13 @@ export async function runExport(args: ExportArguments): Promise<void> {
     } finally {
       fs.closeSync(descriptor);
     }
-    if (isJsonLines) {
-      const lines = join(scratch.path, 'export.jsonl');
-      const counts = await writeJsonLines(path, lines, args.match, progress);
+    if (isText) {
+      const lines = join(scratch.path, 'export.txt');
+      const convert = args.format === 'csv' ? writeCsv : writeJsonLines;
+      const converted = { warnings: [], ...(await convert(path, lines, args.match, progress)) };
       // No Redis will load this file.
       const warnings = summary.warnings.filter((text) => !text.includes('Redis and Valkey load'));
-      summary = { ...summary, ...counts, warnings };
+      summary = { ...summary, ...converted, warnings: [...warnings, ...converted.warnings] };
       path = lines;
     }
     if (upload !== undefined) await upload(path);
@@ -177,7 +184,12 @@ function report(
   { keys, libraries, version, byteLength, warnings }: ExportSummary,
   { to, format }: ExportArguments,
 ): void {
-  const form = format === 'jsonl' ? 'as JSON Lines' : `in version ${version} of the format`;
+  const forms = {
+    jsonl: 'as JSON Lines',
+    csv: 'as CSV',
+    rdb: `in version ${version} of the format`,
+  };
+  const form = forms[format ?? 'rdb'];
   const others = libraries === 0 ? '' : ` and ${counted(libraries, 'library', 'libraries')}`;
   process.stdout.write(
     `exported ${counted(keys, 'key')}${others}, ${inMebibytes(byteLength)} MiB, ` +

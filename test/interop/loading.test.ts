@@ -72,7 +72,10 @@ describe('Loading files', () => {
 
   it('reports what the server refuses [slow]', async () => {
     const deep = `{"id":1,"a":${'['.repeat(5000)}${']'.repeat(5000)}}\n{"id":2}`;
-    assert.match(await load(deep, '--database 3', 1), /imported 1 key.*line 1: recursion limit/s);
+    assert.match(await load(deep, '--database 3', 1), /imported 1 key.*line 1: .*nested deeper/s);
+    const path = join(moving.cluster.directory, 'refused.jsonl');
+    fs.writeFileSync(path, '{"key":"s","type":"string","value":"x"}\n{"library":"none"}\n');
+    await moving.run(`import ${path}`, 1, /left out the library .*metadata/);
     assert.match(String(await call('INFO keyspace')), /db3:keys=1,/);
     assert.equal(await call('ACL SETUSER few on nopass +json.set ~k:0*'), 'OK');
     assert.match(await load(books, '--user few', 1), /line 3: NOPERM.*The import stopped/);
@@ -132,6 +135,25 @@ describe('Loading files', () => {
     await moving.holt.pipeline(lines('FLUSHALL', 'FUNCTION FLUSH'));
     await moving.run(`import ${all}`, 0, /imported 13 keys/);
     assert.deepEqual(await moving.holt.pipeline(state), before);
+  });
+
+  it('exports a table, in which formulas stay text [slow]', async () => {
+    await moving.holt.pipeline([
+      ['HSET', 'row:1', 'name', '=SUM(A1)', 'n', '-5'],
+      ['JSON.SET', 'row:2', '$', '{"name":"Kim, Jo","tags":["a"]}'],
+      ['RPUSH', 'row:3', 'x'],
+      ['SET', 'other', '1'],
+    ]);
+    const path = join(moving.cluster.directory, 'table.csv');
+    const options = ['--to', path, '--format', 'csv', '--match', 'row:*'];
+    const { code, stdout, stderr } = await runHolt(['export', '--connect', address(), ...options]);
+    assert.equal(code, 0, stderr);
+    assert.match(stdout + stderr, /exported 2 keys.*as CSV/);
+    assert.match(stdout + stderr, /left out 1 key, such as .*row:3/);
+    const [head, ...rows] = fs.readFileSync(path, 'utf8').trim().split('\r\n');
+    assert.deepEqual(head!.split(',').sort(), ['key', 'n', 'name', 'tags']);
+    assert.match(rows.sort()[0]!, /^row:1,(?=.*'=SUM\(A1\))(?=.*(?<!')-5)/);
+    assert.match(rows[1]!, /^row:2,"Kim, Jo",.*"\[""a""]"/);
   });
 
   it('says how far it got when the server dies, and can be run again [slow]', async () => {

@@ -7,6 +7,18 @@ import { UsageError } from '../exit.js';
 import { type Chunks, countNewlines, peek } from './chunks.js';
 import { lineError, quoted, type Report } from './report.js';
 
+type Decoder = Pick<TextDecoder, 'decode' | 'encoding'>;
+
+/** Code pages of Windows that the Encoding Standard knows only by another name. */
+const codePages = new Map([
+  ['874', 'windows-874'],
+  ['932', 'shift_jis'],
+  ['936', 'gbk'],
+  ['949', 'euc-kr'],
+  ['950', 'big5'],
+  ['65001', 'utf-8'],
+]);
+
 /** `given`: the value of --encoding. Throws `DirectoryError`. */
 export async function* decode(
   bytes: Chunks<Buffer>,
@@ -15,12 +27,12 @@ export async function* decode(
 ): Chunks<string> {
   const [first, all] = await peek(bytes, 4);
   const label = wideEncodingOf(Buffer.concat(first)) ?? given;
-  let decoder = label === undefined ? undefined : decoderFor(label);
+  let decoder = label === undefined ? undefined : await decoderFor(label);
   let line = 1;
   let isAfterReturn = false;
   for await (const chunk of atCharacterEnds(all)) {
     // ASCII is the same in UTF-8 and Windows-1252, so the choice can wait for another character.
-    if (decoder === undefined && !isAscii(chunk)) decoder = guessDecoder(chunk, line, report);
+    if (decoder === undefined && !isAscii(chunk)) decoder = await guessDecoder(chunk, line, report);
     let text = decoder ? decodeChunk(decoder, chunk, line) : chunk.toString('latin1');
     if (text === '') continue;
     if (isAfterReturn && text.startsWith('\n')) text = text.slice(1);
@@ -42,15 +54,19 @@ function wideEncodingOf(start: Buffer): string | undefined {
   return /^(feff|00..00)/.test(hex) ? 'utf-16be' : undefined;
 }
 
-function decoderFor(label: string): TextDecoder {
+async function decoderFor(label: string): Promise<Decoder> {
+  if (/^utf-(8|16[lb]e)$/.test(label)) return new TextDecoder(label, { fatal: true });
+  // The tables of Node.js differ from the standard's. Its EUC-KR lacks most Korean syllables.
+  const standard = await import('@exodus/bytes/encoding.js');
+  const [, codePage = ''] = /^(?:cp|ms|windows)-?(\d+)$/i.exec(label) ?? [];
   try {
-    return new TextDecoder(label, { fatal: true });
+    return new standard.TextDecoder(codePages.get(codePage) ?? label, { fatal: true });
   } catch {
     throw new UsageError(`--encoding ${quoted(label)} is unknown. Give one such as windows-1250`);
   }
 }
 
-function guessDecoder(chunk: Buffer, line: number, report: Report): TextDecoder {
+function guessDecoder(chunk: Buffer, line: number, report: Report): Promise<Decoder> {
   // One valid multibyte character shows that this is damaged UTF-8, or yet another encoding.
   if (isUtf8(chunk) || /[\u0080-\ufffc]/.test(chunk.toString())) return decoderFor('utf-8');
   report.warn(
@@ -61,7 +77,7 @@ function guessDecoder(chunk: Buffer, line: number, report: Report): TextDecoder 
 }
 
 /** An empty chunk is the end of the file. */
-function decodeChunk(decoder: TextDecoder, chunk: Buffer, line: number): string {
+function decodeChunk(decoder: Decoder, chunk: Buffer, line: number): string {
   try {
     return decoder.decode(chunk, { stream: chunk.length > 0 });
   } catch {

@@ -1,6 +1,7 @@
 // Loads the rows of a CSV or JSON file, or only checks them.
 
 import { DirectoryError } from '../../disk/index.js';
+import { limits } from '../../options/index.js';
 import type { Endpoint } from '../import/endpoint.js';
 import { restoreBytesMax } from '../import/in-pieces.js';
 import type { Chunks } from './chunks.js';
@@ -54,6 +55,10 @@ export async function loadRows(
 
 function problemOf(row: Row): string | undefined {
   if (row.value.length === 0) return 'it has no values, and a hash cannot be empty';
+  const { keyBytesMax } = limits;
+  if (3 * row.key.length > keyBytesMax && Buffer.byteLength(row.key) > keyBytesMax) {
+    return `its key is longer than ${keyBytesMax} bytes`;
+  }
   // A server closes the connection when a command is too long. Counting bytes is rarely needed.
   const mayBeTooLong = sizeOf(row, (text) => 3 * text.length) > restoreBytesMax;
   const isTooLong = mayBeTooLong && sizeOf(row, Buffer.byteLength) > restoreBytesMax;

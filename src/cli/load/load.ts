@@ -21,6 +21,7 @@ import { inputName, readBytes } from './input.js';
 import { openJson } from './json/source.js';
 import { KeyFilter } from './key-filter.js';
 import { KeyTemplate } from './key-template.js';
+import { checkLanguage } from './language.js';
 import { loadExport } from './load-export.js';
 import { loadRows } from './load-rows.js';
 import { type LoadArguments, loadOptions } from './options.js';
@@ -86,6 +87,8 @@ function checkArguments(args: LoadArguments): void {
       throw new UsageError(`--${flag} needs one value`);
     }
   }
+  if (args.index === undefined) refuseFlags(args, ['language'], 'needs --index');
+  if (args.language !== undefined) checkLanguage(args.language);
   const { database = 0, headerLine = 1 } = args;
   if (!Number.isInteger(database) || database < 0 || database >= databaseCount) {
     throw new UsageError(`--database needs a number from 0 to ${databaseCount - 1}`);
@@ -113,7 +116,7 @@ async function openFile(args: LoadArguments, report: Report): Promise<Load> {
   const head = first.join('').slice(0, headCharacters);
   const isEmpty = head.trim() === '';
   if (template === undefined && (isEmpty || isExportLine(head))) {
-    refuseFlags(args, ['as', 'index', ...csvFlags], 'needs --key-template');
+    refuseFlags(args, ['as', 'index', 'rows', ...csvFlags], 'needs --key-template');
     return (holt, filter) => loadExport(text, holt, filter, args, report);
   }
   if (isEmpty) throw new DirectoryError(`There are no rows in ${inputName(args.file)}`);
@@ -122,6 +125,7 @@ async function openFile(args: LoadArguments, report: Report): Promise<Load> {
   }
   const isJson = looksLikeJson(head, args);
   if (isJson) refuseFlags(args, csvFlags, 'is for CSV. If this is not JSON, give --format csv');
+  else refuseFlags(args, ['rows'], 'is for JSON. If this is not CSV, give --format json');
   const { batches, sample } = await (isJson ? openJson : openCsv)(
     head,
     text,
@@ -132,12 +136,13 @@ async function openFile(args: LoadArguments, report: Report): Promise<Load> {
   let index: SearchIndex | undefined;
   if (args.index !== undefined) {
     const isHash = args.as === 'hash';
-    const schema = inferSchema(sample(), isHash, report);
+    const { schema, language } = inferSchema(sample(), isHash, report);
     index = {
       name: args.index,
       keyType: isHash ? 'HASH' : 'JSON',
       prefix: template!.prefix,
       schema,
+      language: args.language ?? language,
     };
     report.print(commandText(index));
   }

@@ -13,6 +13,11 @@ export const loadOptions = {
   },
   as: { choices: ['json', 'hash'], describe: 'What a row becomes', defaultDescription: 'json' },
   index: { type: 'string', describe: 'Infer a schema, and create a search index with this name' },
+  language: {
+    type: 'string',
+    describe: 'With --index: the language of the texts, such as german',
+    defaultDescription: 'english, unless they have Chinese, Japanese or Korean characters',
+  },
   'dry-run': {
     type: 'boolean',
     describe: 'Only check a CSV or JSON file, and show its first keys',
@@ -22,6 +27,7 @@ export const loadOptions = {
     describe: 'The format, if it is not detected',
   },
   encoding: { type: 'string', describe: 'The encoding, such as windows-1250 or shift_jis' },
+  rows: { type: 'string', describe: 'JSON: the path of the array with the rows, as in data.items' },
   delimiter: { type: 'string', describe: 'CSV: what separates the fields, if it is not detected' },
   'header-line': { type: 'number', describe: 'CSV: the line with the names of the columns' },
   columns: { type: 'string', describe: 'CSV: names to use if there is no header, as in id,title' },

@@ -2,6 +2,7 @@
 
 import { DirectoryError } from '../../disk/index.js';
 import { isObject } from './json/text.js';
+import { languageOf } from './language.js';
 import { listed, type Report } from './report.js';
 
 /** The limits of an index. */
@@ -16,23 +17,30 @@ interface Field {
   readonly values: unknown[];
 }
 
-/** The arguments after SCHEMA. Throws `DirectoryError` if there is nothing to index. */
-export function inferSchema(rows: Iterable<object>, isHash: boolean, report: Report): string[] {
+interface Inferred {
+  /** The arguments after SCHEMA. */
+  readonly schema: readonly string[];
+  /** Undefined unless the texts need one. */
+  readonly language: string | undefined;
+}
+
+/** Throws `DirectoryError` if there is nothing to index. */
+export function inferSchema(rows: Iterable<object>, isHash: boolean, report: Report): Inferred {
   const fields = new Map<string, Field>();
   const depth = isHash ? 1 : depthMax;
   for (const row of rows) collect(row, [], depth, fields);
   const schema: string[] = [];
   const aliases = new Set<string>();
   const leftOut: string[] = [];
-  let textCount = 0;
+  const texts: string[][] = [];
   for (const { names, values } of fields.values()) {
     // Its members are fields of their own.
     if (names.length < depth && values.every(isObject)) continue;
     const isArray = !isHash && values.every(Array.isArray);
     const type = isArray ? arrayTypeOf(values) : scalarTypeOf(values);
-    if (type?.[0] === 'TEXT') textCount++;
+    if (type?.[0] === 'TEXT') texts.push(values as string[]);
     const isFull =
-      aliases.size === fieldsMax || (type?.[0] === 'TEXT' && textCount > textFieldsMax);
+      aliases.size === fieldsMax || (type?.[0] === 'TEXT' && texts.length > textFieldsMax);
     if (type === undefined || isFull) {
       leftOut.push(names.join('.'));
       continue;
@@ -47,7 +55,7 @@ export function inferSchema(rows: Iterable<object>, isHash: boolean, report: Rep
   }
   if (schema.length === 0)
     throw new DirectoryError('--index: the first rows have nothing to index');
-  return schema;
+  return { schema, language: languageOf(texts.flat()) };
 }
 
 function collect(
@@ -86,6 +94,8 @@ function scalarTypeOf(values: readonly unknown[]): string[] | undefined {
 /** Names and sentences, as opposed to codes, dates and categories. */
 function isProse(texts: readonly string[]): boolean {
   if (texts.some((text) => /\p{L}/u.test(text) && /\S\s+\S/.test(text))) return true;
+  // Sentences in languages without spaces.
+  if (texts.some((text) => /\p{Lo}[。、，]|\p{Lo}{12}/u.test(text))) return true;
   const words = texts.filter((text) => /[\p{Ll}\p{Lo}]/u.test(text) && !/[\d@/_]/.test(text));
   return 2 * new Set(words).size > texts.length;
 }

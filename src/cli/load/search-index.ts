@@ -13,10 +13,13 @@ export interface SearchIndex {
   readonly keyType: 'HASH' | 'JSON';
   readonly prefix: string;
   readonly schema: readonly string[];
+  readonly language: string | undefined;
 }
 
-function commandOf({ name, keyType, prefix, schema }: SearchIndex): string[] {
-  return ['FT.CREATE', name, 'ON', keyType, 'PREFIX', '1', prefix, 'SCHEMA', ...schema];
+function commandOf({ name, keyType, prefix, schema, language }: SearchIndex): string[] {
+  const options = ['ON', keyType, 'PREFIX', '1', prefix];
+  if (language !== undefined) options.push('LANGUAGE', language);
+  return ['FT.CREATE', name, ...options, 'SCHEMA', ...schema];
 }
 
 /** For the prompt of `holt cli` or redis-cli. */

@@ -12,6 +12,7 @@ import { loadFile } from '../../../src/cli/load/load.js';
 import { isForLoader, type LoadArguments } from '../../../src/cli/load/options.js';
 import { Report } from '../../../src/cli/load/report.js';
 import { SeenKeys } from '../../../src/cli/load/seen-keys.js';
+import { lineOf } from '../../../src/cli/load/write-csv.js';
 
 function recording() {
   const output: string[] = [];
@@ -91,16 +92,14 @@ describe('The loader', () => {
       assert.equal(texts.join(''), 'abcd€\né😀\n');
     }
     const array = streamOf('[{"a":"\\"]\\\\"\n},\n{}]');
-    assert.deepEqual(
-      (await collect(splitValues(array, { start: 1, isInObject: false }, report))).flat(),
-      [
-        { line: 1, text: '{"a":"\\"]\\\\"\n}' },
-        { line: 3, text: '{}' },
-      ],
-    );
+    assert.deepEqual((await collect(splitValues(array, { start: 1, depth: 0 }, report))).flat(), [
+      { line: 1, text: '{"a":"\\"]\\\\"\n}' },
+      { line: 3, text: '{}' },
+    ]);
     const splitter = new CsvSplitter(',', true);
     const expected = Array.from({ length: 60 }, (_, at) => ({
       line: 2 * at + 1,
+      lastLine: 2 * at + 2,
       cells: [`${at}`, '"\n,'],
     }));
     const text = expected.map((_, at) => `${at},"""\n,"\n`).join('');
@@ -125,13 +124,88 @@ describe('The loader', () => {
   });
 
   it('asks for the decimal mark', async () => {
-    for (const value of ['1,5', '1,234', '1.234,5', '1.234']) {
+    for (const value of ['1,234', '1.234']) {
       await assert.rejects(dryRun(`id;n\n1;${value}`), /line 2: .*--decimal comma.*--text n$/);
     }
     const file = 'id;n\n1;1,234';
     assert.deepEqual(await rowsOf(file, { decimal: 'comma' }), ['k:1 {"id":1,"n":1.234}']);
     assert.deepEqual(await rowsOf(file, { decimal: 'point' }), ['k:1 {"id":1,"n":1234}']);
     assert.deepEqual(await rowsOf(file, { text: ['n'] }), ['k:1 {"id":1,"n":"1,234"}']);
+  });
+
+  it('needs no flag for commas that cannot separate thousands, except between commas', async () => {
+    assert.deepEqual(await rowsOf('id;preis\n1;24,5\n2;1349,99\n3;1.234,5'), [
+      'k:1 {"id":1,"preis":24.5}',
+      'k:2 {"id":2,"preis":1349.99}',
+      'k:3 {"id":3,"preis":1234.5}',
+    ]);
+    await assert.rejects(dryRun('id,n\n1,"1,5"'), /ambiguous/);
+  });
+
+  it('warns when quotes join lines that look like rows', async () => {
+    const file = 'id\ttitle\n1\t"Heroes\n2\tLow\n3\tBlue Monday 12"\n4\tx';
+    assert.match((await dryRun(file)).errors, /line 2: .*lines 2 to 4.*--unquoted/);
+    assert.equal((await dryRun(file, { unquoted: true })).errors, '');
+    assert.equal((await dryRun('id,text\n1,"one, two\nthree, four"')).errors, '');
+  });
+
+  it('warns of a quote behind a blank, which protects nothing', async () => {
+    const { errors } = await dryRun('id,name,city\n1,Ann,Oslo\n2, "Kim, Jo"\n3,Bo,Rome');
+    assert.match(errors, /line 3: " \\"Kim" keeps its quote/);
+  });
+
+  it('takes no comment for a row among numbers, and warns of one elsewhere', async () => {
+    const { rows, errors } = await dryRun('id,name\n1,Ann\n# checked by Kim, 2026\n2,Bo');
+    assert.deepEqual(rows, ['k:1 {"id":1,"name":"Ann"}', 'k:2 {"id":2,"name":"Bo"}']);
+    assert.equal(errors, 'line 3: it looks like a comment');
+    assert.match((await dryRun('id,n\na,1\n#1 Record,2')).errors, /line 3: "#1 Record" looks like/);
+    assert.equal((await dryRun('id,n\n#fff,1\n#000,2')).errors, '');
+  });
+
+  it('finds the rows by a nested key, or by --rows', async () => {
+    const user = '{"user":{"id":7},"friends":[{"user":{"id":8}}]}';
+    assert.deepEqual(await rowsOf(user, { keyTemplate: 'k:{user.id}' }), [`k:7 ${user}`]);
+    const page = '{"links":[{"id":0}],"data":{"items":[{"id":1},{"id":2}]\n},"more":[{"id":3}]}';
+    assert.deepEqual(await rowsOf(page, { rows: 'data.items' }), ['k:1 {"id":1}', 'k:2 {"id":2}']);
+    await assert.rejects(dryRun('{"data":{"items":[{"id":1}]}}'), /--rows data.items/);
+    await assert.rejects(dryRun(page, { rows: 'data' }), /no array "data"/);
+  });
+
+  it('decodes all Korean syllables, by any name of their code page', async () => {
+    const file = Buffer.concat([Buffer.from('id\n'), Buffer.from('8c63b9e6b0a2c7cf', 'hex')]);
+    for (const encoding of ['windows-949', 'cp949', 'euc-kr']) {
+      assert.deepEqual(await rowsOf(file, { encoding }), ['k:똠방각하 {"id":"똠방각하"}']);
+    }
+  });
+
+  it('refuses in a dry run what a server would refuse', async () => {
+    const nested = (depth: number) => `{"id":1,"x":${'['.repeat(depth)}${']'.repeat(depth)}}`;
+    for (const row of ['{"id":1,"x":1e400}', nested(128), `{"id":"${'x'.repeat(70_000)}"}`]) {
+      assert.equal((await dryRun(row)).isComplete, false, row.slice(0, 20));
+    }
+    for (const row of [nested(127), `{"id":1,"x":${'9'.repeat(400)}}`]) {
+      assert.equal((await dryRun(row)).isComplete, true, row.slice(0, 20));
+    }
+  });
+
+  it('gives an index the language of Japanese texts, or the one that is named', async () => {
+    const command = async (text: string, args = {}) =>
+      (await dryRun(`id,text\n1,${text}`, { index: 'i', ...args })).output[0]!;
+    assert.match(
+      await command('東京は2026年も晴れです。'),
+      /LANGUAGE japanese SCHEMA .* text TEXT$/,
+    );
+    assert.match(await command('北京欢迎你'), /LANGUAGE chinese /);
+    assert.doesNotMatch(await command('red wine'), /LANGUAGE/);
+    assert.match(await command('roter Wein', { language: 'german' }), /LANGUAGE german /);
+    await assert.rejects(command('x', { language: 'klingon' }), /"klingon" is unknown/);
+  });
+
+  it('writes cells of CSV that no spreadsheet runs', () => {
+    assert.equal(
+      lineOf(['=1+1', ' @x', '+49 30', '-5.5', '-2+3', 'a;=b', 'say "hi"\n', '']),
+      `'=1+1,' @x,'+49 30,-5.5,'-2+3,"a;=b","say ""hi""\n",\r\n`,
+    );
   });
 
   it('needs no flag for a column with 1,200.50', async () => {
@@ -256,7 +330,7 @@ describe('The loader', () => {
     const evil = '\x1b[2J\x9b\u202e';
     const table = await dryRun(`id,${evil}\n${evil},1\n${evil},2`, { index: evil });
     const json = await dryRun(`{"id":1}\n${evil}`, { format: 'jsonl' });
-    const refusal = await dryRun(`id;${evil}\n1;1,5`).catch(String);
+    const refusal = await dryRun(`id;${evil}\n1;1,500`).catch(String);
     for (const text of [table.output.join(), table.errors, json.errors, String(refusal)]) {
       assert.match(text, /^[ -~]*\\u009b[ -~]*$/);
     }

@@ -69,8 +69,9 @@ export function inferDecimal(
   const fits = (mark: Decimal): boolean => cells.every(({ text }) => numberOf(text, mark));
   const withComma = cells.find(({ text }) => text.includes(','));
   if (withComma !== undefined) {
-    // 1.234,5 is as clear, but it would also change the meaning of 1.234 in other columns.
     if (fits('point') && cells.some(({ text }) => /,\d{3}\./.test(text))) return 'point';
+    // 24,5 has no separator of thousands. But between commas it may be a list of two numbers.
+    if (fits('comma') && !fits('point') && !delimiter.startsWith(',')) return 'comma';
     if (fits('point') || fits('comma')) throw ambiguityError(name, withComma);
   }
   if (delimiter.startsWith(',') || !fits('comma')) return undefined;

@@ -9,6 +9,8 @@ import { rowCharactersMax } from '../rows.js';
 export interface CsvRecord {
   readonly line: number;
   readonly cells: readonly string[];
+  /** Left out if that is `line`. */
+  readonly lastLine?: number;
   /** Why the line could not be parsed. Then it has no cells. */
   readonly error?: string;
 }
@@ -62,9 +64,11 @@ export class CsvSplitter {
   #numbered(rows: readonly string[][], maySpanLines: boolean): CsvRecord[] {
     const records: CsvRecord[] = [];
     for (const cells of rows) {
-      if (cells.some(isFilled)) records.push({ line: this.#line, cells });
-      this.#line++;
+      const line = this.#line;
       if (maySpanLines) for (const cell of cells) this.#line += countNewlines(cell);
+      const lastLine = this.#line++;
+      if (!cells.some(isFilled)) continue;
+      records.push(lastLine === line ? { line, cells } : { line, cells, lastLine });
     }
     return records;
   }

@@ -27,6 +27,8 @@ interface Column {
 
 /** Testing for these is faster than calling `JSON.stringify`. */
 const needsEscape = /[^ !#-[\]-\uffff]/;
+const commentStart = /^\s*(?:#|\/\/).*\s/;
+const quoteAfterBlank = /^\s+"/;
 const totalLabel = /^(?:grand )?totals?:?$/i;
 
 export class Table {
@@ -37,6 +39,8 @@ export class Table {
   readonly #layout: Layout;
   /** Spaces around the names in the header show that those around values are padding too. */
   readonly #isPadded: boolean;
+  /** The first column has numbers, so a line that begins like a comment is one. */
+  #beginsWithNumbers = false;
   readonly #args: LoadArguments;
   readonly #report: Report;
 
@@ -65,6 +69,10 @@ export class Table {
 
   /** Throws `DirectoryError` if a column is ambiguous. */
   inferTypes(sample: readonly CsvRecord[]): void {
+    const firsts = this.#goodRecords(sample)
+      .map(({ cells }) => cells[0]!)
+      .filter((cell) => !commentStart.test(cell));
+    this.#beginsWithNumbers = firsts.length > 0 && firsts.every((cell) => /^\s*-?\d/.test(cell));
     const records = this.#goodRecords(sample);
     for (const [at, column] of this.#columns.entries()) {
       if (this.#args.text?.some((name) => this.#positions.get(name) === at)) continue;
@@ -86,17 +94,52 @@ export class Table {
   }
 
   rowOf(record: CsvRecord, number: number): Row | BadRow {
-    const { line, cells } = record;
+    const { line } = record;
     const key = this.#keyOf(record, number);
     if (key instanceof BadRow) return key;
-    if (totalLabel.test(cells[0]!)) {
-      this.#report.warnOfRow('total', line, () => 'it looks like a total, and is loaded as a row');
-    }
-    if (cells.length < this.#columns.length) {
-      this.#report.warnOfRow('short', line, () => `${this.#widthText(cells)}. The rest is empty`);
-    }
+    this.#warnOfDoubts(record);
     const value = this.#args.as === 'hash' ? this.#fieldsOf(record) : this.#documentOf(record);
     return { line, key, value };
+  }
+
+  /** What is valid CSV, but probably not what the file means. */
+  #warnOfDoubts({ line, lastLine, cells }: CsvRecord): void {
+    const warn = (kind: string, describe: () => string): void =>
+      this.#report.warnOfRow(kind, line, describe);
+    const first = cells[0]!;
+    if (totalLabel.test(first))
+      warn('total', () => 'it looks like a total, and is loaded as a row');
+    if (commentStart.test(first)) {
+      warn('comment', () => `${quoted(first)} looks like a comment, and is loaded as a row`);
+    }
+    if (cells.length < this.#columns.length) {
+      warn('short', () => `${this.#widthText(cells)}. The rest is empty`);
+    }
+    if (lastLine !== undefined && this.#isRowInEachLine(cells)) {
+      warn(
+        'joined',
+        () =>
+          `quotes join the lines ${line} to ${lastLine} into one row, although each looks like a ` +
+          'row. If the quotes are ordinary characters, give --unquoted',
+      );
+    }
+    const spaced = this.#args.unquoted ? undefined : cells.find(hasQuoteAfterBlank);
+    if (spaced !== undefined) {
+      warn(
+        'spaced',
+        () =>
+          `${quoted(spaced)} keeps its quote, which therefore protects no delimiter. Remove the ` +
+          'blank before it',
+      );
+    }
+  }
+
+  #isRowInEachLine(cells: readonly string[]): boolean {
+    const [{ delimiter }, count] = [this.#layout, this.#columns.length];
+    const lines = cells.join(delimiter).split('\n');
+    return (
+      count > 1 && lines.every((text) => text === '' || text.split(delimiter).length === count)
+    );
   }
 
   #goodRecords(records: readonly CsvRecord[]): CsvRecord[] {
@@ -119,6 +162,7 @@ export class Table {
     }
     // Such as a comment or a footer.
     if (cells.length === 1 && count > 1) return this.#widthText(cells);
+    if (this.#beginsWithNumbers && commentStart.test(cells[0]!)) return 'it looks like a comment';
     const isHeader = count > 1 && header?.cells.every((name, at) => name === cells[at]);
     return isHeader ? 'it repeats the header' : undefined;
   }
@@ -164,6 +208,10 @@ export class Table {
     if (literal === undefined) this.#report.warnOfRow(label, line, misfitText(name, type, text));
     return literal;
   }
+}
+
+function hasQuoteAfterBlank(cell: string): boolean {
+  return cell.charCodeAt(0) <= 0x20 && quoteAfterBlank.test(cell);
 }
 
 function misfitText(name: string, type: ColumnType, text: string): () => string {

@@ -29,7 +29,10 @@ export async function* splitLines(chunks: Chunks<string>, lengthMax: number): Ch
 export interface ArrayPlace {
   /** The position after its opening bracket. */
   readonly start: number;
-  readonly isInObject: boolean;
+  /** The number of objects around it. */
+  readonly depth: number;
+  /** --rows has chosen it, so other arrays may follow. */
+  readonly isNamed?: boolean;
 }
 
 /**
@@ -84,7 +87,7 @@ async function checkTrailer(
   text: string,
   chunks: Chunks<string>,
   line: number,
-  { isInObject }: ArrayPlace,
+  { depth, isNamed }: ArrayPlace,
   report: Report,
 ): Promise<void> {
   for await (const chunk of chunks) {
@@ -93,11 +96,17 @@ async function checkTrailer(
   }
   const isWhole = text.length <= rowCharactersMax;
   const rest = text.trim();
-  if (isWhole && rest === (isInObject ? '}' : '')) return;
-  if (isWhole && rest === '') throw lineError(line, 'the file ends too early: a "}" is missing');
-  const closesObject = isInObject && new ValueScanner().scan(`{${rest}`, 0) === rest.length + 1;
-  if (!isWhole || !closesObject || /\[\s*\{/.test(rest)) {
+  if (isWhole && rest.replace(/\s/g, '') === '}'.repeat(depth)) return;
+  if (isWhole && /^[\s}]*$/.test(rest) && rest.split('}').length <= depth) {
+    throw lineError(line, 'the file ends too early: a "}" is missing');
+  }
+  const enclosed = '{'.repeat(depth) + rest;
+  const closesObjects = depth > 0 && new ValueScanner().scan(enclosed, 0) === enclosed.length;
+  if (!isWhole || !closesObjects) {
     throw lineError(line, 'more data follows the array. Give a file with one array, or JSON Lines');
+  }
+  if (!isNamed && /\[\s*\{/.test(rest)) {
+    throw lineError(line, 'more data follows the array. Choose one array with --rows');
   }
   report.warn(`line ${line}: skipped the members after the array`);
 }

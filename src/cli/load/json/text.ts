@@ -1,6 +1,7 @@
 // Finds values in JSON text. Documents are stored as the file has them, because `JSON.parse` rounds
 // long integers, forgets that 1.0 is a float, and reorders members whose names are numbers.
 
+import { jsonDepthMax } from '../../../../sqlite-sm/internal.js';
 import { BadRow } from '../report.js';
 
 export type JsonObject = Readonly<Record<string, unknown>>;
@@ -100,6 +101,27 @@ export function parseObject(json: string): JsonObject | BadRow {
   } catch (error) {
     return new BadRow(`it is not valid JSON: ${(error as Error).message}`);
   }
+}
+
+/**
+ * What a server would refuse in valid JSON, so that a dry run has the same verdict. `object`: the
+ * parsed text, whose long integers are still numbers, and may be infinite although `json` has
+ * strings for them.
+ */
+export function whyNoDocument(object: JsonObject, json: string): BadRow | undefined {
+  const reason = refusalOf(object, 1) && refusalOf(JSON.parse(json), 1);
+  return reason === undefined ? undefined : new BadRow(reason);
+}
+
+function refusalOf(value: unknown, level: number): string | undefined {
+  if (typeof value === 'number' && !Number.isFinite(value)) return 'a number is out of range';
+  if (typeof value !== 'object' || value === null) return undefined;
+  if (level > jsonDepthMax) return `it is nested deeper than ${jsonDepthMax} levels`;
+  for (const each of Array.isArray(value) ? value : Object.values(value)) {
+    const reason = refusalOf(each, level + 1);
+    if (reason !== undefined) return reason;
+  }
+  return undefined;
 }
 
 /** UTF-8 cannot hold half of a surrogate pair, so encoding would replace it. */
