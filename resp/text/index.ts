@@ -4,7 +4,7 @@
 export { CommandDocs } from './command-docs.js';
 export { quote, visibleText } from './escapes.js';
 export { formatReply } from './format.js';
-export { indentJson } from './indent-json.js';
+export { indentJson, jsonTokens } from './indent-json.js';
 export { jsonReply, type Piece, rawReply } from './piped-formats.js';
 export { ReplyParser } from './reply-parser.js';
 export { hasSecret } from './secrets.js';

@@ -201,7 +201,7 @@ describe('The console', () => {
     await run('FT.CREATE carts ON JSON PREFIX 1 cart: SCHEMA $.items[*] AS item TAG');
     await page.reload();
     await follow('carts');
-    await sees(/Score\s+item\s+cart:17\s+[\d.]+\s+book:1/);
+    await sees(/cart:17\s+score [\d.]+\s+item book:1/);
 
     const [text, long] = [`<b>old</b> café ${markup}`, `café ${'x'.repeat(300)} café`];
     await run(['HSET', 'note:1', 'text', text, 'long', long]);
@@ -211,9 +211,9 @@ describe('The console', () => {
       await follow(option);
       await sees(/note:1/, region('Query'));
       await enter('Query', 'café');
-      await sees(/"<b>old<\/b> café <img.*31m"\s+café x{294}….*Plan.*café/s);
+      await sees(/"<b>old<\/b> café <img.*31m"\s+long café x{294}….*Plan.*café/s);
       assert.deepEqual(await marks(), option === 'NOFREQS' ? ['café', 'café'] : []);
-      assert.equal(await region('Query').locator('td b, img').count(), 0);
+      assert.equal(await region('Query').locator('dd b, img').count(), 0);
       await run(`FT.DROPINDEX ${option}`);
     }
     await run('DEL note:1');
@@ -292,6 +292,170 @@ describe('The console', () => {
       await change(action, ...values);
       assert.equal(String(await server.call(check)), expected);
     }
+  });
+
+  it('asks before it replaces a field or a score, and keeps the expiry of the field', async () => {
+    await run('HSET asked field old', 'HPEXPIREAT asked 9000000000000 FIELDS 1 field');
+    await run('ZADD asked:scores 5 member');
+    for (const [key, action, values, question, check] of [
+      ['asked', 'Set a field', ['field', 'new'], /field exists/, 'HGET asked field'],
+      ['asked:scores', 'Add', ['member', '7'], /has the score 5/, 'ZSCORE asked:scores member'],
+    ] as const) {
+      await open(key, new RegExp(`1 ${values[0]}.*${action}`, 's'));
+      await submit(action, ...values);
+      await sees(question, page.getByRole('dialog'));
+      assert.notEqual(await server.call(check), values[1]);
+      await press('Replace');
+      await dialogCloses();
+      assert.equal(await server.call(check), values[1]);
+    }
+    assert.deepEqual(await server.call('HPEXPIRETIME asked FIELDS 1 field'), [9e12]);
+  });
+
+  it('creates and renames keys, but never over another key', async () => {
+    await go({ pattern: 'made' });
+    await press('New key');
+    const dialog = page.getByRole('dialog');
+    await dialog.getByRole('combobox').selectOption('zset');
+    for (const [at, text] of ['book:1', 'member', '2', '600'].entries()) {
+      await dialog.getByRole('textbox').nth(at).fill(text);
+    }
+    await press('Save');
+    await sees(/book:1 exists/, dialog);
+    await dialog.getByRole('textbox').first().fill('made');
+    await press('Save');
+    await sees(/^made.*sorted set.*expires in.*member\s+2/s, region('Value'));
+    await submit('Rename', 'book:1');
+    await sees(/book:1 exists/, dialog);
+    await dialog.getByRole('textbox').fill('made:again');
+    await press('Save');
+    await sees(/^made:again.*expires in/s, region('Value'));
+    await sees(/1 key of/, region('Keys'));
+    assert.equal(await server.call('TYPE book:1'), 'hash');
+  });
+
+  it('counts keys by prefix, says when they are a sample, and deletes by prefix', async () => {
+    await run('SELECT 3', ...times(300, (at) => `SET user:${at} x`), 'SET order:1 x');
+    await run('SET [eu]:1 x', 'SET e:1 x', 'SET user:old:1 x');
+    await go({ db: '3' });
+    await sees(/304 keys\s+user: 301.*order: 1/s, region('Keys'));
+    await press('Longer prefixes');
+    await sees(/user:old: 1/);
+    await enter('Prefix or pattern', '[eu]');
+    await sees(/1 key of 304.*Expires in\s+\[eu]:1\s+string\s+\d+ B\s*$/s, region('Keys'));
+    await run(...times(6000, (at) => `SET user:more:${at} x`));
+    await enter('Prefix or pattern', 'user:');
+    await sees(/A sample of [\d,]+ keys of 6,304.*user:more: at least/s);
+    await follow('Scan further');
+    await sees(/6,301 keys of 6,304.*user:more: 6,000/s);
+    await press('Delete these keys');
+    await sees(/This deletes 6,301 keys of database 3/);
+    await picture('delete-keys');
+    await run('SET user:late x');
+    await press('Delete 6,301 keys');
+    await sees(/1 key of 4 /);
+    assert.equal(await server.call('GET user:late'), 'x');
+    await run('SELECT 0');
+  });
+
+  it('shows text with CRLF, JSON in strings, and the times of messages', async () => {
+    await run(['SET', 'mail', 'To: a\r\nSubject: b\r\n']);
+    await open('mail', /To: a\nSubject: b/);
+    await follow('Hex');
+    await sees(/54 6f 3a 20 61 0d 0a/);
+    await page.reload();
+    await sees(/54 6f 3a 20 61 0d 0a/);
+    await change('Edit', 'To: c\nSubject: d');
+    assert.equal(await server.call('GET mail'), 'To: c\r\nSubject: d');
+
+    await run(['SET', 'job', JSON.stringify({ tries: [1, 2], data: '{"urgent":true}' })]);
+    await open('job', /"tries": \[\n {4}1,/);
+    await press('2 elements');
+    await press('1 member');
+    await sees(/"tries": \[ 2 elements ],\n {2}"data": \{\n {4}"urgent": true/);
+    assert.equal(await page.locator('.json-literal').textContent(), 'true');
+    await run('XADD timed 1700000000000-0 job {"id":7}');
+    await open('timed', /1700000000000-0\n11\/1[45]\/2023, .*\{"id":7}/s);
+    await press('1 member');
+    await sees(/"id": 7/);
+  });
+
+  it('opens and deletes members of a large document, whatever their names', async () => {
+    const names = ['a\tb', 'c\\"d\n'];
+    const members = Object.fromEntries(names.map((name) => [name, 'inside']));
+    await run(['JSON.SET', 'wide', '$', JSON.stringify({ ...members, z: 'x'.repeat(70_000) })]);
+    for (const name of names) {
+      await open('wide', /Member/);
+      await region('Value').locator('td a').first().press('Enter');
+      await sees(/"inside"/);
+      await page.goBack();
+      await sees(/Member/);
+      await change('Delete');
+      assert(!((await server.call('JSON.OBJKEYS wide')) as string[]).includes(name), name);
+    }
+  });
+
+  it('keeps a query in the address, and shows the passage with the match', async () => {
+    const text = `${'Nothing happens.\n'.repeat(40)}Then a comet appears. ${'Quiet. '.repeat(60)}`;
+    await run(...times(25, (at) => ['HSET', `story:${at}`, 'text', text]));
+    await run('FT.CREATE stories PREFIX 1 story: SCHEMA text TEXT');
+    await go({ view: 'indexes', index: 'stories' });
+    await enter('Query', 'comet');
+    await sees(/25 hits.*text …[^\n]{0,70}a comet appears[^\n]*…/s);
+    await press('Next');
+    await sees(/Page 2/);
+    await region('Query').getByRole('link').first().press('Enter');
+    await sees(/1 field/);
+    for (const step of [() => page.goBack(), () => page.reload()]) {
+      await step();
+      await sees(/Page 2.*25 hits/s);
+      assert.equal(await textbox('Query').inputValue(), 'comet');
+    }
+    await run('FT.DROPINDEX stories DD');
+  });
+
+  it('finds similar documents and elements', async () => {
+    const points = [
+      [0, 1],
+      [0, 2],
+      [-0.5, 9],
+    ];
+    for (const [at, point] of points.entries()) {
+      await run(
+        ['HSET', `spot:${at}`, 'kind', `k${at}`, 'v', Buffer.from(new Float32Array(point).buffer)],
+        ['JSON.SET', `spot:json:${at}`, '$', JSON.stringify({ kind: `k${at}`, v: point })],
+        ['VADD', 'spots', 'VALUES', 2, ...point.map((each) => each + 1), `e${at}`],
+      );
+    }
+    const vector = (type: string) => `VECTOR FLAT 6 TYPE ${type} DIM 2 DISTANCE_METRIC L2`;
+    for (const [index, prefix, schema] of [
+      ['hashes', 'spot:', `PREFIX 1 spot: SCHEMA kind TAG v ${vector('FLOAT32')}`],
+      ...['FLOAT16', 'BFLOAT16', 'FLOAT64'].map((type) => [
+        type,
+        'spot:json:',
+        `ON JSON PREFIX 1 spot: SCHEMA $.kind AS kind TAG $.v AS v ${vector(type)}`,
+      ]),
+    ] as const) {
+      await run(`FT.CREATE ${index} ${schema}`);
+      await go({ view: 'indexes', index });
+      await page.reload();
+      await enter('Similar to', '[-0.5, 8]');
+      await sees(
+        new RegExp(`3 nearest.*?${prefix}2\\s+distance 1\\.00.*${prefix}1.*${prefix}0`, 's'),
+      );
+      await follow('Find similar');
+      await sees(new RegExp(`${prefix}0\\s+distance 0\\.00.*${prefix}1\\s+distance 1\\.00`, 's'));
+      await enter('Query', '@kind:{k2}');
+      await sees(/1 nearest document .*kind k2/s);
+      await enter('Similar to', '[1]');
+      await sees(/needs 2 numbers/);
+      await run(`FT.DROPINDEX ${index}`);
+    }
+    await open('spots', /e2/);
+    await follow('Find similar');
+    await sees(/nearest to e2.*e2\s+1\.000.*e1.*e0/s);
+    await enter('Similar to', '[1, 0]');
+    await sees(/nearest to \[1, 0].*e0.*e1.*e2/s);
   });
 
   it('neither edits nor deletes a key that has changed', async () => {

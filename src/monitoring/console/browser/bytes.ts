@@ -46,6 +46,11 @@ export function unquoted(text: string): Bytes | undefined {
   return words?.length === 1 ? fromArray(words[0]!) : undefined;
 }
 
+/** What a person has typed into a field that shows its value with `shown`. */
+export function fromField(text: string): Bytes {
+  return unquoted(text) ?? fromText(text);
+}
+
 /** The first position from `at` on that is not inside a character of UTF-8. */
 export function boundary(bytes: Bytes, at: number): number {
   return at + /^[\x80-\xbf]*/.exec(bytes.slice(at, at + 3))![0].length;

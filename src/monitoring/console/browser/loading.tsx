@@ -5,7 +5,7 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { Connection } from './connection.js';
 import { Problem } from './parts.js';
-import { currentDatabase } from './route.js';
+import { currentDatabase, type Trail } from './route.js';
 
 interface LoadProps<Result> {
   readonly read: (connection: Connection) => Promise<Result>;
@@ -43,13 +43,11 @@ export interface Page {
 interface PagedProps<Result> {
   readonly read: (connection: Connection, cursor: string) => Promise<Result>;
   readonly children: (page: Result) => ComponentChildren;
-  /** The cursors that lead to the current page, if they must outlive this component. */
-  readonly trail?: readonly [string[], (cursors: string[]) => void];
+  readonly trail: Trail;
 }
 
 export function Paged<Result extends Page>({ read, children, trail }: PagedProps<Result>) {
-  const ownTrail = useState<string[]>([]);
-  const [cursors, setCursors] = trail ?? ownTrail;
+  const [cursors, setCursors] = trail;
   const frame = useRef<HTMLDivElement>(null);
   const turnTo = (wanted: string[]): void => {
     setCursors(wanted);
@@ -74,7 +72,7 @@ export function Paged<Result extends Page>({ read, children, trail }: PagedProps
   return (
     <div ref={frame} tabIndex={-1}>
       <Load
-        key={cursors.length}
+        key={JSON.stringify(cursors)}
         afterError={cursors.length > 0 && pager({})}
         read={(connection) => read(connection, cursors.at(-1) ?? '0')}
       >

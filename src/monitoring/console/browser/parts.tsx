@@ -4,6 +4,9 @@ import type { ComponentChildren } from 'preact';
 import { type Bytes, shown } from './bytes.js';
 import { linkTo } from './route.js';
 
+/** A table would break a name such as `description` in favour of a long value beside it. */
+const unbrokenMax = 20;
+
 export function Box({ title, children }: { title: string; children: ComponentChildren }) {
   return (
     <section class="box" aria-label={title}>
@@ -57,7 +60,7 @@ export function Table({ heads, rows, empty }: TableProps) {
 }
 
 export function data(bytes: Bytes) {
-  return <span class="data">{shown(bytes)}</span>;
+  return <span class={bytes.length > unbrokenMax ? 'data' : 'data unbroken'}>{shown(bytes)}</span>;
 }
 
 export function dataLink(bytes: Bytes, href: string, isCurrent = false) {
@@ -84,4 +87,14 @@ export function submitted(take: (fields: Record<string, string>) => void) {
 /** For `ref`. The attribute `autofocus` works only once in a page. */
 export function focus(element: HTMLElement | null): void {
   element?.focus();
+}
+
+/** For `ref` of a dialog. */
+export function showModal(dialog: HTMLDialogElement | null): void {
+  dialog?.showModal();
+}
+
+/** For `onClick` of a button in a dialog. */
+export function closeDialog(event: Event): void {
+  (event.currentTarget as HTMLElement).closest('dialog')!.close();
 }

@@ -1,13 +1,15 @@
 // A page of each type of collection, with the commands that change its elements.
 
 import { bytesText, durationText } from '../../../page/wording.js';
-import type { Bytes } from '../bytes.js';
-import { checked, chunks, type Reply } from '../connection.js';
+import { type Bytes, shown } from '../bytes.js';
+import { type Command, type Connection, chunks, type Reply } from '../connection.js';
 import { pageSize } from '../scan.js';
+import { idText } from '../stream-ids.js';
 import { addition, change, deletion, textBytesMax } from './edits.js';
-import { type PageRequest, rangeOf, type ValuePage } from './value-page.js';
+import { askEach, type PageRequest, rangeOf, type ValuePage } from './value-page.js';
 
-const componentsShown = 8;
+/** A reply of HPEXPIRETIME. */
+const noSuchField = -2;
 
 async function scan(command: string, { connection, key, cursor }: PageRequest, ...rest: string[]) {
   const [next, names] = await connection.call<[string, Bytes[]]>(
@@ -19,12 +21,6 @@ async function scan(command: string, { connection, key, cursor }: PageRequest, .
     ...rest,
   );
   return { names, next: next === '0' ? undefined : next };
-}
-
-/** The reply to `command key name` for each name. */
-async function askEach<Result>(command: string, { connection, key }: PageRequest, names: Bytes[]) {
-  const replies = await connection.pipeline(names.map((name) => [command, key, name]));
-  return new Map(names.map((name, at) => [name, checked(replies[at]!) as Result]));
 }
 
 export async function readHash(request: PageRequest): Promise<ValuePage> {
@@ -39,9 +35,10 @@ export async function readHash(request: PageRequest): Promise<ValuePage> {
       : await connection.call<number[]>('HPEXPIRETIME', key, 'FIELDS', names.length, ...names);
   const rows = names.map((name, at) => {
     const [value, expiresMs] = [values.get(name), expiries[at]!];
-    // HSET removes the expiry of a field.
-    const keepExpiry = expiresMs > 0 ? [['HPEXPIREAT', key, expiresMs, 'FIELDS', 1, name]] : [];
-    const set = (edited: Bytes) => [['HSET', key, name, edited], ...keepExpiry];
+    const set = (edited: Bytes) => [
+      ['HSET', key, name, edited],
+      ...keepExpiry(key, name, expiresMs),
+    ];
     return {
       cells: [
         name,
@@ -59,7 +56,22 @@ export async function readHash(request: PageRequest): Promise<ValuePage> {
     };
   });
   const add = addition(key, ['Field', 'Value'], (name, value) => ['HSET', key, name, value]);
-  return { heads: ['Field', 'Value', ''], rows, next, edits: [{ ...add, title: 'Set a field' }] };
+  const inspect = async (watching: Connection, name: Bytes) => {
+    const [expiresMs] = await watching.call<[number]>('HPEXPIRETIME', key, 'FIELDS', 1, name);
+    if (expiresMs === noSuchField) return {};
+    const kept = expiresMs > 0 ? ' It keeps its expiry time.' : '';
+    return {
+      question: `The field ${shown(name)} exists. Replace its value?${kept}`,
+      commands: keepExpiry(key, name, expiresMs),
+    };
+  };
+  const edits = [{ ...add, title: 'Set a field', inspect }];
+  return { heads: ['Field', 'Value', ''], rows, next, edits };
+}
+
+/** HSET removes the expiry time of a field. */
+function keepExpiry(key: Bytes, name: Bytes, expiresMs: number): Command[] {
+  return expiresMs > 0 ? [['HPEXPIREAT', key, expiresMs, 'FIELDS', 1, name]] : [];
 }
 
 export async function readList({
@@ -91,9 +103,14 @@ export async function readSet(request: PageRequest): Promise<ValuePage> {
     const remove = ['SREM', key, member];
     // In this order the set is never empty, which would end its expiry.
     const replace = (edited: Bytes) => (edited === member ? [] : [['SADD', key, edited], remove]);
+    const inspect = async (watching: Connection, edited: Bytes) =>
+      edited !== member && (await watching.call('SISMEMBER', key, edited)) === 1
+        ? { question: `The set has ${shown(edited)} already, so it will lose a member. Go on?` }
+        : {};
+    const changes = change(member, { Member: member }, replace);
     return {
       cells: [member],
-      edits: [...change(member, { Member: member }, replace), deletion('Delete', member, remove)],
+      edits: [...changes.map((edit) => ({ ...edit, inspect })), deletion('Delete', member, remove)],
     };
   });
   const add = addition(key, ['Member'], (member) => ['SADD', key, member]);
@@ -116,11 +133,17 @@ export async function readSortedSet({
       deletion('Delete', member, ['ZREM', key, member]),
     ],
   }));
+  const inspect = async (watching: Connection, member: Bytes) => {
+    const score = await watching.call<Bytes | null>('ZSCORE', key, member);
+    return score === null
+      ? {}
+      : { question: `${shown(member)} has the score ${score}. Replace it?` };
+  };
   return {
     heads: ['Member', 'Score'],
     rows,
     next,
-    edits: [addition(key, ['Member', 'Score'], set)],
+    edits: [{ ...addition(key, ['Member', 'Score'], set), inspect }],
   };
 }
 
@@ -138,7 +161,7 @@ export async function readStream({ connection, key, cursor }: PageRequest): Prom
     const more = fields.length / 2 - pageSize;
     return {
       cells: [
-        { note: id },
+        { note: idText(id, '\n') },
         { pairs: chunks(fields.slice(0, 2 * pageSize), 2) },
         { note: more > 0 ? `and ${more} more` : '' },
       ],
@@ -164,33 +187,6 @@ export async function readBloomFilter({ connection, key }: PageRequest): Promise
   };
 }
 
-export async function readVectorSet(request: PageRequest): Promise<ValuePage> {
-  const { connection, key, cursor } = request;
-  const names = await connection.call<Bytes[]>(
-    'VRANGE',
-    key,
-    cursor === '0' ? '-' : cursor,
-    '+',
-    pageSize + 1,
-  );
-  const next = names.length > pageSize ? `[${names.pop()}` : undefined;
-  const vectors = await askEach<string[] | null>('VEMB', request, names);
-  const attributes = await askEach<Bytes | null>('VGETATTR', request, names);
-  const rows = names.map((name) => {
-    const [vector, json] = [vectors.get(name) ?? [], attributes.get(name) ?? ''];
-    const head = vector.slice(0, componentsShown).map((each) => Number(each).toPrecision(3));
-    const more = vector.length > head.length ? ` and ${vector.length - head.length} more` : '';
-    return {
-      cells: [name, head.join(', ') + more, json || { note: '' }],
-      edits: [
-        ...change(name, { Attributes: json }, (edited) => [['VSETATTR', key, name, edited]]),
-        deletion('Delete', name, ['VREM', key, name]),
-      ],
-    };
-  });
-  return { heads: ['Element', 'Vector', 'Attributes'], rows, next };
-}
-
 export async function readSuggestions({
   connection,
   key,
@@ -205,7 +201,10 @@ export async function readSuggestions({
       edits: [deletion('Delete', text, ['FT.SUGDEL', key, text])],
     })),
     edits: [
-      addition(key, ['Suggestion', 'Score'], (text, score) => ['FT.SUGADD', key, text, score]),
+      {
+        ...addition(key, ['Suggestion', 'Score'], (text, score) => ['FT.SUGADD', key, text, score]),
+        hint: 'If the suggestion exists, this replaces its score.',
+      },
     ],
   };
 }

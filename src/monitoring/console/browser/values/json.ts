@@ -3,7 +3,7 @@
 import { indentJson } from '../../../../../resp/text/index.js';
 import { bytesText } from '../../../page/wording.js';
 import { type Bytes, fromText, jsonText, shown } from '../bytes.js';
-import { checked, chunks } from '../connection.js';
+import { type Command, checked, chunks } from '../connection.js';
 import { pageSize } from '../scan.js';
 import { deletion, textBytesMax } from './edits.js';
 import { type PageRequest, rangeOf, type ValuePage } from './value-page.js';
@@ -20,19 +20,27 @@ export async function readJson(request: PageRequest): Promise<ValuePage> {
   if (isLarge)
     return {
       note: `The beginning of a string of ${bytesText(bytes)}`,
-      text: shown(json.slice(1, -1), textBytesMax),
+      formats: { Text: shown(json.slice(1, -1), textBytesMax) },
     };
   const compact = jsonText(json);
   const text = indentJson(compact) ?? compact;
-  const commands = (value: Bytes) => {
-    // Only a check: parsing rounds long numbers.
-    JSON.parse(value);
-    return [['JSON.SET', key, path, value]];
-  };
+  const commands = (value: Bytes) => [setJson(key, value, path)];
   return {
-    text,
+    formats: { JSON: text },
     edits: [{ title: 'Edit', subject: key, fields: { JSON: fromText(text) }, commands }],
   };
+}
+
+/** Throws unless the value is JSON. */
+export function setJson(key: Bytes, value: Bytes, path = '$'): Command {
+  // Only a check: parsing rounds long numbers.
+  JSON.parse(value);
+  return ['JSON.SET', key, path, value];
+}
+
+/** A path has no escapes but those of a quote and a backslash, so a tab stands for itself. */
+function stepText(step: number | Bytes): Bytes {
+  return typeof step === 'number' ? `[${step}]` : `["${step.replace(/["\\]/g, '\\$&')}"]`;
 }
 
 async function readChildren(request: PageRequest, isArray: boolean): Promise<ValuePage> {
@@ -46,7 +54,7 @@ async function readChildren(request: PageRequest, isArray: boolean): Promise<Val
   const { first, next } = rangeOf(cursor, pageSize, length);
   const children = Array.from({ length: Math.min(pageSize, length - first) }, (_, at) => {
     const step = typeof all === 'number' ? first + at : all[first + at]!;
-    return { name: `${step}`, path: `${path}[${JSON.stringify(step)}]` };
+    return { name: `${step}`, path: path + stepText(step) };
   });
   const facts = await connection.pipeline(
     children.flatMap((child) => [
@@ -57,7 +65,11 @@ async function readChildren(request: PageRequest, isArray: boolean): Promise<Val
   const rows = chunks(facts.map(checked), 2).map(([type, bytes], at) => {
     const child = children[at]!;
     return {
-      cells: [child, { note: `${type}` }, { note: bytesText(Number(bytes)) }],
+      cells: [
+        { name: child.name, to: { path: child.path } },
+        { note: `${type}` },
+        { note: bytesText(Number(bytes)) },
+      ],
       edits: [deletion('Delete', child.path, ['JSON.DEL', key, child.path])],
     };
   });

@@ -2,6 +2,7 @@
 
 import type { Bytes } from '../bytes.js';
 import { type Command, type Connection, checked, type Reply } from '../connection.js';
+import { memoryUsage } from '../scan.js';
 import { type ValueType, valueTypes } from './types.js';
 
 export interface WatchedKey {
@@ -10,8 +11,9 @@ export interface WatchedKey {
   readonly bytes: number | undefined;
   /** Negative without an expiry. */
   readonly seconds: number;
-  /** Works once, because EXEC ends the watch. */
-  readonly write: (commands: readonly Command[]) => Promise<void>;
+  readonly connection: Connection;
+  /** Why WATCH failed. A user who may not run it can still read. */
+  readonly refusal: Error | undefined;
 }
 
 /** Undefined if the key does not exist. */
@@ -22,7 +24,7 @@ export async function watchKey(
   const [watch, name, bytes, seconds] = await connection.pipeline([
     ['WATCH', key],
     ['TYPE', key],
-    ['MEMORY', 'USAGE', key],
+    memoryUsage(key),
     ['TTL', key],
   ]);
   if (checked(name!) === 'none') return undefined;
@@ -33,15 +35,17 @@ export async function watchKey(
     length: type.count ? await connection.call<number>(type.count.command, key) : 0,
     bytes: typeof bytes === 'number' ? bytes : undefined,
     seconds: typeof seconds === 'number' ? seconds : -1,
-    write: async (commands) => {
-      // A user who may not run WATCH can still read.
-      checked(watch!);
-      await transact(connection, commands).finally(() => connection.close());
-    },
+    connection,
+    refusal: watch instanceof Error ? watch : undefined,
   };
 }
 
-async function transact(connection: Connection, commands: readonly Command[]): Promise<void> {
+/** Returns the replies. It closes the connection, because EXEC ends the watch. */
+export function transact(connection: Connection, commands: readonly Command[]): Promise<Reply[]> {
+  return execute(connection, commands).finally(() => connection.close());
+}
+
+async function execute(connection: Connection, commands: readonly Command[]): Promise<Reply[]> {
   // Not pipelined: after a refused MULTI, the commands would run unconditionally.
   await connection.call('MULTI');
   (await connection.pipeline(commands)).forEach(checked);
@@ -50,5 +54,5 @@ async function transact(connection: Connection, commands: readonly Command[]): P
   });
   if (results === null)
     throw new Error('The key has changed since it was loaded, so nothing was written.');
-  (checked(results!) as Reply[]).forEach(checked);
+  return (checked(results!) as Reply[]).map(checked);
 }

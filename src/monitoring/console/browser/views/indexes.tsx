@@ -1,13 +1,13 @@
 // Search indexes, with their schemas and the documents that they lack.
 
-import { useState } from 'preact/hooks';
 import { bytesText, counted, countText } from '../../../page/wording.js';
 import { type Bytes, shown } from '../bytes.js';
 import { type Connection, chunks, fieldsOf, type Reply } from '../connection.js';
 import { Load, Paged } from '../loading.js';
 import { Box, data, dataLink, keyLink, Problem, Table } from '../parts.js';
-import { currentRoute, linkWith } from '../route.js';
+import { currentRoute, linkWith, trailIn } from '../route.js';
 import { askAbout, keysPerRequest, pageSize, patternOf, scanKeys } from '../scan.js';
+import type { Target } from '../search.js';
 import { Query } from './query.js';
 
 type Index = ReturnType<typeof indexOf>;
@@ -52,7 +52,7 @@ function IndexList({ indexes }: { indexes: Index[] }) {
   ]);
   const index = chosen?.error ? undefined : chosen;
   return (
-    <div class="columns">
+    <div class="columns narrow-first">
       <div class="stack">
         <Box title="Indexes">
           <Table
@@ -64,19 +64,28 @@ function IndexList({ indexes }: { indexes: Index[] }) {
         {index && <Schema index={index} />}
         {index && index.failures > 0 && <Failures key={index.name} index={index} />}
       </div>
-      {index ? (
-        <Query key={index.name} index={index.name} returned={columnsOf(index)} />
-      ) : (
-        <Problem error={chosen?.error} />
-      )}
+      {index ? <Query key={index.name} {...targetOf(index)} /> : <Problem error={chosen?.error} />}
     </div>
   );
 }
 
-/** A search would return a JSON document as one long field. */
-function columnsOf({ isJson, attributes }: Index): Bytes[] {
-  const fields = isJson ? attributes.map(fieldsOf) : [];
-  return fields.filter(({ type }) => type !== 'VECTOR').map(({ attribute }) => attribute as Bytes);
+function targetOf({ name, isJson, attributes }: Index): Target {
+  const fields = attributes.map(fieldsOf);
+  const others = fields.filter(({ type }) => type !== 'VECTOR');
+  return {
+    index: name,
+    isJson,
+    // A search would return a JSON document as one long field.
+    returned: isJson ? others.map(({ attribute }) => attribute as Bytes) : [],
+    vectorFields: fields
+      .filter(({ type }) => type === 'VECTOR')
+      .map(({ attribute, identifier, data_type, dim }) => ({
+        name: attribute as Bytes,
+        source: identifier as Bytes,
+        type: `${data_type}`,
+        dimensions: Number(dim),
+      })),
+  };
 }
 
 function Schema({ index: { isJson, prefixes, filter, attributes } }: { index: Index }) {
@@ -101,7 +110,7 @@ function Schema({ index: { isJson, prefixes, filter, attributes } }: { index: In
 }
 
 function Failures({ index }: { index: Index }) {
-  const [isListed, setListed] = useState(false);
+  const isListed = currentRoute().failed !== undefined;
   const { failures, failedKey, reason, filter } = index;
   return (
     <section class="box warning" aria-label="Failed documents">
@@ -112,7 +121,10 @@ function Failures({ index }: { index: Index }) {
         </p>
       )}
       {isListed ? (
-        <Paged read={(connection, cursor) => readUnindexed(connection, cursor, index)}>
+        <Paged
+          trail={trailIn('failed')}
+          read={(connection, cursor) => readUnindexed(connection, cursor, index)}
+        >
           {({ keys, next }) => (
             <Table
               heads={[filter ? 'Failed, or excluded by the filter' : 'Key']}
@@ -122,7 +134,7 @@ function Failures({ index }: { index: Index }) {
           )}
         </Paged>
       ) : (
-        <button type="button" onClick={() => setListed(true)}>
+        <button type="button" onClick={() => location.assign(linkWith({ failed: '' }))}>
           List them
         </button>
       )}

@@ -1,44 +1,86 @@
 // Keys by prefix, pattern and type, beside the value of the chosen one.
 
 import { useState } from 'preact/hooks';
-import { bytesText, durationText } from '../../../page/wording.js';
-import { type Bytes, fromText, shown, unquoted } from '../bytes.js';
-import type { Connection } from '../connection.js';
-import { Paged } from '../loading.js';
+import { bytesText, counted, countText, durationText } from '../../../page/wording.js';
+import { type Bytes, fromField, shown } from '../bytes.js';
+import type { Command, Connection } from '../connection.js';
+import { Load, Paged } from '../loading.js';
 import { dataLink, submitted, Table } from '../parts.js';
-import { currentRoute, linkWith } from '../route.js';
-import { askAbout, patternOf, prefixOf, scanKeys } from '../scan.js';
+import { currentRoute, linkWith, trailIn } from '../route.js';
+import { askAbout, isPattern, memoryUsage, pageSize, patternOf, scanKeys } from '../scan.js';
 import { valueTypes } from '../values/types.js';
+import { rangeOf } from '../values/value-page.js';
+import { DeleteKeys } from './delete-keys.js';
+import { KeyTree } from './key-tree.js';
 import { KeyValue } from './key-value.js';
-
-const prefixesMax = 12;
-
-export function Keys() {
-  const { pattern = '', type = '', key, path = '$' } = currentRoute();
-  const [version, setVersion] = useState(0);
-  const refresh = () => setVersion((last) => last + 1);
-  const find = submitted(({ text, type }) => {
-    location.assign(linkWith({ pattern: unquoted(text!) ?? fromText(text!), type }));
-    refresh();
-  });
-  return (
-    <div class="columns">
-      <section class="box" aria-label="Keys">
-        <Filter pattern={pattern} type={type} onSubmit={find} />
-        <KeyList key={`${type} ${pattern}`} pattern={pattern} type={type} version={version} />
-      </section>
-      {key === undefined ? (
-        <p class="box quiet placeholder">Choose a key to see its value.</p>
-      ) : (
-        <KeyValue key={JSON.stringify([key, path])} name={key} path={path} onChange={refresh} />
-      )}
-    </div>
-  );
-}
+import { NewKey } from './new-key.js';
 
 interface Search {
   readonly pattern: Bytes;
   readonly type: string;
+}
+
+type Survey = Awaited<ReturnType<typeof survey>>;
+
+/** The list reads this many names before it shows anything, unless the address asks for more. */
+const usualScan = 2000;
+
+export function Keys() {
+  const { pattern = '', type = '', key, path = '$', near, scan } = currentRoute();
+  const [version, setVersion] = useState(0);
+  const [dialog, setDialog] = useState<'create' | 'delete'>();
+  const refresh = () => setVersion((last) => last + 1);
+  const closeDialog = (): void => {
+    setDialog(undefined);
+    refresh();
+  };
+  const find = submitted(({ text, type }) => {
+    location.assign(linkWith({ pattern: fromField(text!), type }));
+    refresh();
+  });
+  const match = isPattern(pattern) ? pattern : patternOf(pattern);
+  const filter = ['MATCH', match, ...(type ? ['TYPE', type] : [])];
+  const wanted = Number(scan) || usualScan;
+  return (
+    <div class="columns">
+      <section class="box" aria-label="Keys">
+        <Filter pattern={pattern} type={type} onSubmit={find} />
+        <div class="bar actions">
+          {pattern && <a href={linkWith({ pattern: undefined })}>All keys</a>}
+          <span class="grows" />
+          <button type="button" onClick={() => setDialog('create')}>
+            New key
+          </button>
+          {pattern && (
+            <button type="button" onClick={() => setDialog('delete')}>
+              Delete these keys
+            </button>
+          )}
+        </div>
+        <Load
+          key={JSON.stringify([filter, wanted, version])}
+          read={(connection) => survey(connection, filter, wanted)}
+        >
+          {(found) => <KeyList {...found} pattern={pattern} type={type} wanted={wanted} />}
+        </Load>
+        {dialog === 'create' && <NewKey onClose={closeDialog} />}
+        {dialog === 'delete' && (
+          <DeleteKeys pattern={match} filter={filter} onClose={closeDialog} />
+        )}
+      </section>
+      {key === undefined ? (
+        <p class="box quiet placeholder">Choose a key to see its value.</p>
+      ) : (
+        <KeyValue
+          key={JSON.stringify([key, path, near])}
+          name={key}
+          path={path}
+          near={near}
+          onChange={refresh}
+        />
+      )}
+    </div>
+  );
 }
 
 function Filter({ pattern, type, onSubmit }: Search & { onSubmit: (event: Event) => void }) {
@@ -69,35 +111,54 @@ function Filter({ pattern, type, onSubmit }: Search & { onSubmit: (event: Event)
   );
 }
 
-function KeyList({ pattern, type, version }: Search & { version: number }) {
-  const trail = useState<string[]>([]);
-  const read = async (connection: Connection, cursor: string) => {
-    const match = /[*?[]/.test(pattern) ? pattern : patternOf(pattern);
-    const page = await scanKeys(connection, cursor, [
-      'MATCH',
-      match,
-      ...(type ? ['TYPE', type] : []),
-    ]);
-    const facts = await askAbout(connection, page.keys, [['TYPE'], ['MEMORY', 'USAGE'], ['TTL']]);
-    return { ...page, facts };
+async function survey(connection: Connection, filter: Command, wanted: number) {
+  const [total] = await connection.pipeline([['DBSIZE']]);
+  const { keys, next } = await scanKeys(connection, '0', filter, wanted, wanted / usualScan);
+  return {
+    keys,
+    isSample: next !== undefined,
+    total: typeof total === 'number' ? total : undefined,
   };
+}
+
+function KeyList(props: Survey & Search & { wanted: number }) {
+  const { keys, isSample, total, pattern, type, wanted } = props;
+  const read = async (connection: Connection, cursor: string) => {
+    const { first, last, next } = rangeOf(cursor, pageSize, keys.length);
+    const names = keys.slice(first, last + 1);
+    const facts = await askAbout(connection, names, [['TYPE'], memoryUsage, ['TTL']]);
+    return { names, facts, next };
+  };
+  const isPartOfAll = total !== undefined && (isSample || pattern !== '' || type !== '');
   return (
-    <Paged key={version} read={read} trail={trail}>
-      {({ keys, facts, next }) => (
-        <>
-          <nav class="chips" aria-label="Prefixes">
-            {pattern && <a href={linkWith({ pattern: undefined })}>all keys</a>}
-            {prefixesOf(keys, pattern).map((prefix) =>
-              dataLink(prefix, linkWith({ pattern: patternOf(prefix) })),
-            )}
-          </nav>
+    <>
+      <p role="status">
+        <b>
+          {isSample && 'A sample of '}
+          {counted(keys.length, 'key')}
+        </b>
+        {isPartOfAll && <span class="quiet"> of {countText(total)} in the database</span>}
+        {isSample && (
+          <>
+            <span class="quiet">
+              . The scan has not ended, so keys and prefixes may be missing.{' '}
+            </span>
+            <a href={linkWith({ scan: `${5 * wanted}` })}>Scan further</a>
+          </>
+        )}
+      </p>
+      <nav class="prefixes" aria-label="Prefixes">
+        <KeyTree keys={keys} start={literalLength(pattern)} isSample={isSample} />
+      </nav>
+      <Paged read={read} trail={trailIn('page')}>
+        {({ names, facts }) => (
           <Table
             heads={['Key', 'Type', 'Size', 'Expires in']}
-            empty={next ? 'No keys so far. Next continues the search.' : 'No keys found.'}
-            rows={keys.map((key, at) => {
+            empty={emptyText(pattern, isSample)}
+            rows={names.map((key, at) => {
               const [type, bytes, seconds] = facts[at]!;
               return [
-                dataLink(key, linkWith({ key, path: undefined }), key === currentRoute().key),
+                dataLink(key, linkWith({ key }), key === currentRoute().key),
                 type instanceof Error
                   ? type.message.replace(/^NOPERM.*/, 'no access').slice(0, 20)
                   : valueTypes[String(type)]?.title,
@@ -106,14 +167,20 @@ function KeyList({ pattern, type, version }: Search & { version: number }) {
               ];
             })}
           />
-        </>
-      )}
-    </Paged>
+        )}
+      </Paged>
+    </>
   );
 }
 
-/** Those that lead one level further than the literal beginning of the pattern. */
-function prefixesOf(keys: readonly Bytes[], pattern: Bytes): Bytes[] {
-  const start = pattern.replace(/\\./gs, '_').search(/[*?[]|$/);
-  return [...new Set(keys.flatMap((key) => prefixOf(key, start) ?? []))].slice(0, prefixesMax);
+function emptyText(pattern: Bytes, isSample: boolean): string {
+  if (isSample) return 'No keys so far.';
+  return isPattern(pattern) && /(?<!\\)[?[]/.test(pattern)
+    ? 'No keys found. In a pattern, write \\[ and \\? for these characters themselves.'
+    : 'No keys found.';
+}
+
+/** The length of the beginning that all keys of a search share. */
+function literalLength(pattern: Bytes): number {
+  return isPattern(pattern) ? pattern.replace(/\\./gs, '_').search(/[*?[]|$/) : pattern.length;
 }

@@ -6,7 +6,7 @@ import { type Connection, checked } from '../connection.js';
 import { Load } from '../loading.js';
 import { Box, data, dataLink, Table } from '../parts.js';
 import { currentRoute, linkTo, linkWith } from '../route.js';
-import { askAbout, patternOf, prefixOf, scanKeys } from '../scan.js';
+import { askAbout, memoryUsage, prefixOf, scanKeys, searchFor } from '../scan.js';
 
 type Sample = Awaited<ReturnType<typeof readSample>>;
 
@@ -33,7 +33,7 @@ async function readSample(connection: Connection) {
   const all = total <= sampleSize ? await scanKeys(connection, '0', [], 2 * sampleSize) : undefined;
   const isExact = all !== undefined && all.next === undefined;
   const keys = isExact ? all.keys : await randomKeys(connection);
-  const replies = await askAbout(connection, keys, [['MEMORY', 'USAGE']]);
+  const replies = await askAbout(connection, keys, [memoryUsage]);
   const sizes = replies.flatMap(([bytes], at) =>
     typeof bytes === 'number' ? [{ key: keys[at]!, bytes }] : [],
   );
@@ -80,7 +80,7 @@ function Shares(sample: Sample) {
     countText(keys),
     bytesText(bytes),
     percentText(bytes / bytesOf(shares)),
-    <a key="keys" href={linkTo({ pattern: patternOf(prefix ?? parent) })}>
+    <a key="keys" href={linkTo({ pattern: searchFor(prefix ?? parent) })}>
       Show keys
     </a>,
   ]);

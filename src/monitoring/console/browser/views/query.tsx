@@ -2,103 +2,124 @@
 
 import { useState } from 'preact/hooks';
 import { counted } from '../../../page/wording.js';
-import { type Bytes, fromText, shown, toText } from '../bytes.js';
-import { type Connection, chunks, type Reply } from '../connection.js';
+import { type Bytes, fromField, fromText, shown, toText } from '../bytes.js';
 import { Paged } from '../loading.js';
-import { Box, keyLink, submitted, Table } from '../parts.js';
-import { rangeOf } from '../values/value-page.js';
-import { highlighted, randomTag } from './highlights.js';
+import { Box, keyLink, submitted } from '../parts.js';
+import { currentRoute, linkWith, trailIn } from '../route.js';
+import { type Hit, search, type Target } from '../search.js';
+import { randomTag, summary } from './highlights.js';
 
-const hitsPerPage = 20;
-const columnsMax = 8;
-
-interface Target {
-  readonly index: Bytes;
-  /** The fields to show. Empty: all that a document has. */
-  readonly returned: readonly Bytes[];
-}
+const fieldsMax = 12;
+/** A longer value gets a line of its own. */
+const shortBytesMax = 60;
 
 export function Query(target: Target) {
-  const [run, setRun] = useState({ query: '*' });
+  const { vectorFields } = target;
+  const { query = '', near = '', field: fieldName } = currentRoute();
+  const field = vectorFields.find(({ name }) => name === fieldName) ?? vectorFields[0];
+  const question = { query: query || '*', near: near && field ? { to: near, field } : undefined };
+  const [version, setVersion] = useState(0);
+  const [tag] = useState(randomTag);
+  const run = submitted((form) => {
+    const near = form.near?.trim() ? fromField(form.near.trim()) : undefined;
+    const address = linkWith({ query: fromText(form.query!.trim()), near, field: form.field });
+    if (address === location.hash) setVersion(version + 1);
+    else location.assign(address);
+  });
   return (
     <Box title="Query">
-      <form
-        class="bar"
-        onSubmit={submitted(({ query }) => setRun({ query: fromText(query!.trim() || '*') }))}
-      >
+      <form class="bar" onSubmit={run}>
         <input
+          key={`query ${query}`}
           name="query"
           class="data"
           aria-label="Query"
           placeholder="word @tag:{value} @number:[1 10]"
           autocomplete="off"
           spellcheck={false}
+          defaultValue={toText(query) ?? ''}
         />
+        {field && (
+          <input
+            key={`near ${near}`}
+            name="near"
+            class="data"
+            aria-label="Similar to"
+            placeholder="Similar to: a key, or [0.5, 1, …]"
+            autocomplete="off"
+            spellcheck={false}
+            defaultValue={near && shown(near, Infinity)}
+          />
+        )}
+        {vectorFields.length > 1 && (
+          <select
+            name="field"
+            aria-label="Vector field"
+            value={field!.name}
+            onChange={(event) => event.currentTarget.form!.requestSubmit()}
+          >
+            {vectorFields.map(({ name }) => (
+              <option key={name} value={name}>
+                {shown(name, 40)}
+              </option>
+            ))}
+          </select>
+        )}
         <button type="submit">Search</button>
       </form>
-      <Paged key={run} read={(connection, cursor) => search(connection, cursor, target, run.query)}>
-        {({ total, tookMs, plan, hits, tag }) => {
-          const names = [...new Set(hits.flatMap(({ fields }) => [...fields.keys()]))];
-          const columns = names.slice(0, columnsMax);
-          return (
-            <>
-              <p role="status">
-                <b>{counted(total, 'hit')}</b>{' '}
-                <span class="quiet">in {tookMs.toFixed(1)} ms, measured in the browser</span>
-              </p>
-              <Table
-                heads={['Key', 'Score', ...columns.map((name) => shown(name, 40))]}
-                rows={hits.map(({ key, score, fields }) => [
-                  keyLink(key),
-                  score.toFixed(2),
-                  ...columns.map((name) => fields.has(name) && highlighted(fields.get(name)!, tag)),
-                ])}
-              />
-              {names.length > columnsMax && (
-                <p class="quiet">Open a key to see its other fields.</p>
-              )}
-              <h3>Plan</h3>
-              <pre class="scrolls">{plan}</pre>
-            </>
-          );
-        }}
+      <Paged
+        key={JSON.stringify([question, version])}
+        trail={trailIn('page')}
+        read={(connection, cursor) => search(connection, cursor, target, question, tag)}
+      >
+        {({ total, tookMs, plan, hits }) => (
+          <>
+            <p role="status">
+              <b>{counted(total, question.near ? 'nearest document' : 'hit')}</b>{' '}
+              <span class="quiet">in {tookMs.toFixed(1)} ms, measured in the browser</span>
+            </p>
+            <ol class="hits">
+              {hits.map((hit) => (
+                <li key={hit.key}>
+                  <div class="bar">
+                    {keyLink(hit.key)}
+                    <span class="quiet grows">
+                      {question.near
+                        ? `distance ${hit.score.toPrecision(3)}`
+                        : `score ${hit.score.toFixed(2)}`}
+                    </span>
+                    {field && (
+                      <a href={linkWith({ query: undefined, near: hit.key })}>Find similar</a>
+                    )}
+                  </div>
+                  <Fields fields={hit.fields} tag={tag} />
+                </li>
+              ))}
+            </ol>
+            <h3>Plan</h3>
+            <pre class="scrolls">{plan}</pre>
+          </>
+        )}
       </Paged>
     </Box>
   );
 }
 
-async function search(connection: Connection, cursor: string, target: Target, query: Bytes) {
-  const { index, returned } = target;
-  const [plan] = await connection.pipeline([['FT.EXPLAIN', index, query]]);
-  const command = [
-    'FT.SEARCH',
-    index,
-    query,
-    'WITHSCORES',
-    ...(returned.length > 0 ? ['RETURN', returned.length, ...returned] : []),
-    'LIMIT',
-    cursor,
-    hitsPerPage,
-  ];
-  const tag = randomTag();
-  let begunMs = performance.now();
-  let [reply] = await connection.pipeline([[...command, 'HIGHLIGHT', 'TAGS', tag, tag]]);
-  // Older servers and indexes with NOHL or NOOFFSETS refuse HIGHLIGHT.
-  if (reply instanceof Error) {
-    begunMs = performance.now();
-    reply = await connection.call(...command);
-  }
-  const [total, ...rest] = reply as [number, ...Reply[]];
-  return {
-    tag,
-    total,
-    tookMs: performance.now() - begunMs,
-    plan: plan instanceof Error ? plan.message : (toText(`${plan}`) ?? shown(`${plan}`, Infinity)),
-    next: rangeOf(cursor, hitsPerPage, total).next,
-    hits: chunks(rest, 3).map(([key, score, fields]) => ({
-      key: key as Bytes,
-      score: Number(score),
-      fields: new Map(chunks(fields as Bytes[], 2) as [Bytes, Bytes][]),
-    })),
-  };
+function Fields({ fields, tag }: { fields: Hit['fields']; tag: Bytes }) {
+  // A field that matches is shown even if it comes late in a wide document.
+  const kept = fields.filter(([, value], at) => at < fieldsMax || value.includes(tag));
+  const isLong = ([, value]: Hit['fields'][number]) =>
+    value.replaceAll(tag, '').length > shortBytesMax;
+  return (
+    <dl>
+      {[...kept.filter((field) => !isLong(field)), ...kept.filter(isLong)].map((field) => (
+        <div key={field[0]} class={isLong(field) ? 'long' : ''}>
+          <dt>{shown(field[0], 40)}</dt> <dd>{summary(field[1], tag)}</dd>
+        </div>
+      ))}
+      {fields.length > kept.length && (
+        <div class="quiet">and {counted(fields.length - kept.length, 'more field')}</div>
+      )}
+    </dl>
+  );
 }

@@ -6,14 +6,15 @@ import type { Bytes } from '../bytes.js';
 import { type Connection, fieldsOf, type Reply } from '../connection.js';
 import { Paged } from '../loading.js';
 import { data, keyLink, Problem, Table } from '../parts.js';
+import { trailIn } from '../route.js';
 import { askAbout, scanKeys } from '../scan.js';
+import { idText } from '../stream-ids.js';
 import { Feeds } from './feeds.js';
 
 const groupsMax = 200;
 
 export function Streams() {
   const [version, setVersion] = useState(0);
-  const trail = useState<string[]>([]);
   return (
     <>
       <div class="bar">
@@ -27,7 +28,7 @@ export function Streams() {
       </div>
       <div class="stack">
         <Feeds key={`feeds ${version}`} />
-        <Paged key={version} read={readStreams} trail={trail}>
+        <Paged key={version} read={readStreams} trail={trailIn('page')}>
           {({ keys, facts, next }) => (
             <div class="stack">
               {keys.map((key, at) => (
@@ -60,7 +61,7 @@ function Stream({ name, facts: [length, reply] }: { name: Bytes; facts: Reply[] 
       data(group.name as Bytes),
       countText(Number(group.consumers)),
       countText(Number(group.pending)),
-      `${group['last-delivered-id']}`,
+      idText(`${group['last-delivered-id']}`, ' at '),
       group.lag === null ? 'unknown' : countText(Number(group.lag)),
       <progress key="lag" aria-label="Lag" value={Number(group.lag)} max={Number(length) || 1} />,
     ]);
