@@ -6,6 +6,7 @@
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline/promises';
+import { consoleMarker } from './console.js';
 import { Failure, UsageError } from './failure.js';
 import { recognisedServers, requireCluster } from './local-cluster.js';
 import { findProcess } from './server-process.js';
@@ -24,7 +25,7 @@ export async function clean(args: { readonly dir: string; readonly yes: boolean 
     throw new Failure('nothing removed');
   }
   for (const directory of directories) fs.rmSync(directory, { recursive: true });
-  fs.rmSync(join(dir, 'console-enabled'), { force: true });
+  fs.rmSync(consoleMarker(dir), { force: true });
   const isEmpty = fs.readdirSync(dir).length === 0;
   if (isEmpty) fs.rmdirSync(dir);
   process.stdout.write(`removed ${directories.join(', ')}\n`);

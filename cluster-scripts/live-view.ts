@@ -31,16 +31,23 @@ const toLineStart = '\r';
 const eraseToLineEnd = '\x1b[K';
 const eraseBelow = '\x1b[J';
 
-/** Shows the cluster until `ended` is aborted. `hints` are the last lines of the drawing. */
+/**
+ * Shows the cluster until `ended` is aborted, or `isLast` accepts a status. `hints` are the last
+ * lines of the drawing.
+ */
 export async function showCluster(
   cluster: LocalCluster,
   screen: Screen,
   hints: readonly string[],
   ended: AbortSignal,
+  isLast: (status: ClusterStatus) => boolean = () => false,
 ): Promise<void> {
   const view = screen.isTTY === true ? new Drawing(screen, hints) : new History(screen);
   try {
-    for await (const status of pollStatus(cluster, periodMs, ended)) view.show(status);
+    for await (const status of pollStatus(cluster, periodMs, ended)) {
+      view.show(status);
+      if (isLast(status)) break;
+    }
   } finally {
     view.end();
   }

@@ -9,8 +9,9 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import fs from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { withConsole } from './console.js';
 import { Failure } from './failure.js';
 import { holtProgram, type LocalServer } from './local-cluster.js';
 import { lastLines } from './log-file.js';
@@ -58,7 +59,7 @@ export function spawnServer(
     const args = ['server', '--dir', server.directory, ...more];
     return spawn(process.execPath, [program, ...args], {
       detached: true,
-      env,
+      env: withConsole(dirname(server.directory), env),
       stdio: ['ignore', log, log],
     });
   } finally {

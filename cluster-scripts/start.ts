@@ -3,9 +3,11 @@
 // In the foreground the servers live as long as the command. It ends on Ctrl-C, SIGTERM, SIGHUP
 // (the terminal was closed) or an error, and stops its servers first. They are in sessions of their
 // own, so they get no signals from the terminal. Only after kill -9 of this process do they keep
-// running; `cluster stop` finds them. With --detach they keep running on purpose.
+// running; `cluster stop` finds them. With --detach they keep running on purpose. The command also
+// ends when another one has stopped all servers.
 
 import { relative } from 'node:path';
+import { enableConsole } from './console.js';
 import { Failure } from './failure.js';
 import { Launch, untilSpread } from './launch.js';
 import { showCluster } from './live-view.js';
@@ -20,7 +22,8 @@ import {
 } from './local-cluster.js';
 import { arePortsFree, assertPortsFree, httpArguments } from './ports.js';
 import { staysRunning } from './running-servers.js';
-import { measuredStatus } from './status.js';
+import { findProcess } from './server-process.js';
+import { type ClusterStatus, measuredStatus } from './status.js';
 import { exampleLines, statusLines } from './status-text.js';
 
 export interface StartArguments {
@@ -41,6 +44,8 @@ export const defaultSize = Object.freeze({ servers: 3, groups: 1, port: 7000 });
  * sent.
  */
 const sameSignalMs = 1000;
+/** While the only server restarts, none runs for a moment. */
+const restartMs = 3000;
 
 export async function start(args: StartArguments): Promise<void> {
   const cluster = await openCluster(args);
@@ -93,6 +98,7 @@ async function runInForeground(
   }
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, onSignal);
   process.on('exit', () => launch.requestStop());
+  let wasStopped = false;
   try {
     for (const server of servers) launch.start(server, await httpArguments(cluster, server));
     say(`starting ${names(servers)} in ${cluster.directory}`);
@@ -102,12 +108,27 @@ async function runInForeground(
       `Break it: ${scriptCommand('kill 1', cluster)}, then restart 1`,
       'Ctrl-C stops the cluster.',
     ];
-    await showCluster(cluster, process.stdout, hints, ended.signal);
+    let seenMs = performance.now();
+    await showCluster(cluster, process.stdout, hints, ended.signal, (status) => {
+      if (!hasStoppedCleanly(cluster, status)) seenMs = performance.now();
+      wasStopped = performance.now() - seenMs > restartMs;
+      return wasStopped;
+    });
   } finally {
-    say(`stopping ${names(servers)} (Ctrl-C again kills)`);
-    await launch.stop();
+    if (!wasStopped) {
+      say(`stopping ${names(servers)} (Ctrl-C again kills)`);
+      await launch.stop();
+    }
     say('stopped; the data is kept for the next `start`');
   }
+}
+
+/** A killed server leaves its pid file. Who has killed them all wants to see them restart. */
+function hasStoppedCleanly(cluster: LocalCluster, status: ClusterStatus): boolean {
+  return (
+    status.servers.every(({ state }) => state === 'stopped') &&
+    cluster.servers.map(findProcess).every((each) => each.state === 'stopped' && !each.stale)
+  );
 }
 
 /** Returns the existing cluster, whatever size was requested, or makes a new one. */
@@ -128,7 +149,9 @@ async function openCluster(args: StartArguments): Promise<LocalCluster> {
     }
     // Checked before anything is made, because a cluster keeps its ports.
     await assertPortsFree(planCluster(dir, size), '--port NUMBER');
-    return makeCluster(dir, size);
+    const made = makeCluster(dir, size);
+    enableConsole(dir);
+    return made;
   }
   const count = found.servers.length + found.missing.length;
   if (servers !== undefined && servers !== count) {

@@ -8,6 +8,9 @@ export const defaultDirectory = 'holt-data';
 /** Where `holt start --servers` keeps the directories of its servers. */
 export const localClusterDirectory = 'holt-cluster';
 
+/** Where `npm start` in a checkout keeps them. */
+export const checkoutClusterDirectory = 'data';
+
 /** The password that `holt start` generated, or took from a join token. */
 export function passwordPath(directory: string): string {
   return join(directory, 'password');

@@ -8,10 +8,17 @@ import { DirectoryError } from '../disk/index.js';
 import { addressText } from '../options/index.js';
 import { accessOptions } from './access.js';
 import type { ArgumentsOf } from './arguments.js';
-import { defaultDirectory, localClusterDirectory, passwordPath } from './data-directory.js';
+import {
+  checkoutClusterDirectory,
+  defaultDirectory,
+  localClusterDirectory,
+  passwordPath,
+} from './data-directory.js';
 import { UsageError } from './exit.js';
 import { shellWord } from './shell-word.js';
 import { runningProcess } from './stop.js';
+
+const clusterDirectories = [localClusterDirectory, checkoutClusterDirectory];
 
 /** For yargs. */
 export const directoryOption = {
@@ -131,7 +138,7 @@ export function findDirectoriesToStop(given: string | undefined): string[] {
   const running = found.filter(isRunning);
   if (running.includes(defaultDirectory)) return [defaultDirectory];
   if (running.length === 0) return found.includes(defaultDirectory) ? [defaultDirectory] : found;
-  if (running.every((each) => dirname(each) === localClusterDirectory)) return running;
+  if (running.every((each) => clusterDirectories.includes(dirname(each)))) return running;
   if (!found.includes(defaultDirectory)) return [onlyDirectory(running)];
   // Repeating `holt stop` must not stop the servers that have joined the default one.
   process.stderr.write(`holt: other servers are running. To stop one: ${flagsOf(running)}\n`);
@@ -208,11 +215,13 @@ function namedServers(directory: string, origin: string): string[] {
   return found;
 }
 
-/** In the directories that `holt start` creates. */
+/** In the directories that `holt start` creates, or else in that of `npm start`. */
 function localServers(flags: string): string[] {
   const numbered = new RegExp(`^${defaultDirectory}-\\d+$`);
   const others = fs.readdirSync('.').filter((name) => numbered.test(name));
   const found = [defaultDirectory, ...others.sort(), localClusterDirectory].flatMap(serversIn);
+  // `data` is a common name, so a server that `holt start` has made always comes first.
+  if (found.length === 0) found.push(...serversIn(checkoutClusterDirectory));
   if (found.length > 0) return found;
   throw new UsageError(`There is no server in the current directory. Give ${flags}`);
 }

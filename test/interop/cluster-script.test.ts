@@ -310,6 +310,16 @@ describe('cluster script', function () {
     assert.deepEqual(pidFiles(), []);
   });
 
+  it('has the console, and ends when another command stops its servers', async () => {
+    const { child, output } = await startInForeground('--servers', '1');
+    const closed = once(child, 'close');
+    await status();
+    assert(fs.existsSync(join(directory, 'console-enabled')));
+    await clusterOk('stop');
+    await closed;
+    assert.equal(child.exitCode, 0, output());
+  });
+
   for (const signal of ['SIGTERM', 'SIGHUP'] as const) {
     it(`leaves nothing behind after ${signal}`, async () => {
       const { child, output } = await startInForeground('--servers', '1');

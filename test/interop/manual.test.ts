@@ -48,7 +48,7 @@ const withOwnTest = ['docs/containers.md', 'docs/recipes.md'];
 
 const stories: Readonly<Record<string, (reader: Reader) => Promise<void>>> = {
   async 'README.md'(reader) {
-    await reader.type('holt start', "printf 'id,title\\n7,The Time Machine\\n' > books.csv");
+    await reader.type('holt start');
     assert.match(await reader.follow('holt import'), /\n1\nbook:7\n.*http:\/\/127/s);
   },
 
@@ -160,7 +160,9 @@ const stories: Readonly<Record<string, (reader: Reader) => Promise<void>>> = {
   async 'docs/loading.md'(reader) {
     await reader.type('holt start');
     assert.match(await reader.follow('books.csv'), /has 2 documents\n1\nbook:007\n/);
-    await reader.follow('holt export');
+    await reader.follow('--format csv');
+    assert.match(await reader.type('cat books-export.csv'), /^key,.*\nbook:00/s);
+    await reader.follow('--format jsonl');
     assert.equal(await reader.type('redis-cli -n 1 JSON.GET book:008 .year'), '1815\n');
   },
 

@@ -79,19 +79,24 @@ export function ratesBetween(last: Vitals, now: Vitals): Rates {
 }
 
 /** A point of the charts, from the rates of all servers and the lags of all groups. */
-export function figuresOf(all: readonly Rates[], lags: readonly number[]): Figures {
+export function figuresOf(all: readonly Rates[], lags: readonly (number | null)[]): Figures {
   return {
     requests: all.length === 0 ? null : sum(all, (each) => each.requestsPerSecond),
     errors: all.length === 0 ? null : sum(all, (each) => each.errorsPerSecond),
     p50: percentileMs(all, durationBoundsMs, 0.5),
     p99: percentileMs(all, durationBoundsMs, 0.99),
-    lag: lags.length === 0 ? null : lags.reduce((a, b) => Math.max(a, b)),
+    lag: lags.length === 0 ? null : longestLag(lags),
   };
 }
 
-/** The lag of a server that is down grows without end, and would hide that of the others. */
-export function lagOf({ members }: ReplicaVitals): number {
-  return Math.max(0, ...members.map((each) => (each.isConnected ? each.lagEntries : 0)));
+/** Null while a member is not connected: its leader cannot know what it has. */
+export function lagOf({ members }: ReplicaVitals): number | null {
+  return longestLag(members.map((each) => (each.isConnected ? each.lagEntries : null)));
+}
+
+/** Unknown, which is null, if any of them is. */
+export function longestLag(lags: readonly (number | null)[]): number | null {
+  return lags.every((lag) => lag !== null) ? Math.max(0, ...lags) : null;
 }
 
 function activityOf(earlier: readonly Vitals[], now: Vitals): Activity {

@@ -6,12 +6,12 @@
 import type { Timers } from '../../../raft/internal.js';
 import { JsonQuestions } from '../../pubsub/index.js';
 import type { Vitals } from '../vitals.js';
-import { figuresOf, lagOf, type Rates, ratesBetween } from './activity.js';
+import { figuresOf, lagOf, longestLag, type Rates, ratesBetween } from './activity.js';
 import type { PastFigures } from './browser/overview.js';
 import type { VitalsSources } from './vitals-exchange.js';
 
 interface Sample extends Rates {
-  readonly lag: number;
+  readonly lag: number | null;
   /** The interval on the monotonic clock. In answers it is relative to the present. */
   readonly fromMs: number;
   readonly toMs: number;
@@ -71,7 +71,7 @@ export class History {
     if (now === undefined || last === undefined) return;
     const sample = {
       ...ratesBetween(last, now),
-      lag: Math.max(0, ...now.replicas.map(lagOf)),
+      lag: longestLag(now.replicas.map(lagOf)),
       fromMs: last.monotonicMs,
       toMs: now.monotonicMs,
     };

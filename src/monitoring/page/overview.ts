@@ -70,7 +70,7 @@ function summaryOf({ servers, groups, status }: Facts): string {
 function presentFigures({ servers, groups }: Facts): Figures {
   return figuresOf(
     servers.flatMap(({ activity }) => activity ?? []),
-    groups.flatMap(({ led }) => (led === undefined ? [] : [lagOf(led)])),
+    groups.map(({ led }) => (led === undefined ? null : lagOf(led))),
   );
 }
 

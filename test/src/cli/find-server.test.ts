@@ -87,6 +87,16 @@ describe('The server of a command', () => {
     refused(() => portOf(reads), /no server in "missing" \(HOLT_DIR\)/);
   });
 
+  it('is that of `npm start` if there is no other', () => {
+    const servers = { 'data/server-1': 7000, 'data/server-2': 7100 };
+    cluster(servers);
+    run(...Object.keys(servers));
+    assert.equal(portOf(reads), '7000');
+    assert.deepEqual(findDirectoriesToStop(undefined), Object.keys(servers));
+    cluster({ 'holt-data': 7200 });
+    assert.throws(() => portOf(reads), /No server is running in "holt-data"\./);
+  });
+
   it('is a running one, because the port of another may have a new owner', () => {
     cluster({ 'holt-data': 7100 });
     cluster(local);

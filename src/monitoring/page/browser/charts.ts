@@ -110,6 +110,7 @@ function showValues(at: number, index: number | null | undefined): void {
   const figures = points.at(index ?? -1)?.figures;
   const values = lines.map(([name, word, singular = word], line) => {
     const value = figures?.[name] ?? null;
+    if (value === null && name === 'lag') return element('b', {}, 'unknown');
     const shown = value === null ? '–' : text(value);
     const unit = shown === '1' ? singular : word;
     return element('span', { class: `line-${line}` }, element('b', {}, shown), ` ${unit}`);

@@ -122,13 +122,13 @@ describe('The overview of the dashboard', () => {
     assert.deepEqual(names, ['often']);
   });
 
-  it('leaves out the lag of a replica that is not connected', () => {
+  it('does not know the lag while a replica is not connected', () => {
     const cluster = new MadeUpCluster();
     cluster.vitals(1).replicas[0]!.members = [
       { server: 2, isConnected: true, lagEntries: 7 },
       { server: 3, isConnected: false, lagEntries: 9000 },
     ];
-    assert.equal(cluster.overview().figures.lag, 7);
+    assert.equal(cluster.overview().figures.lag, null);
   });
 
   it('has the time left for slots and for replicas', () => {
