@@ -8,6 +8,7 @@
 // A read that fails or has a long result stays taken, and its thread sends a message instead. Only
 // the owner knows which slots it may offer again.
 
+import { crc32 } from 'node:zlib';
 import type { ColdRows } from '../../sqlite-sm/storage/disk/index.js';
 
 export const slotCount = 128;
@@ -50,6 +51,26 @@ function newMemory(): SlotMemory {
     requests: new Float64Array(new SharedArrayBuffer(8 * requestNumbers * slotCount)),
     bytes: new SharedArrayBuffer(slotBytes * slotCount),
   };
+}
+
+/**
+ * The files that one thread has open. Paths that share a counter are not told apart, which only
+ * makes the owner wait for a thread without need.
+ */
+export class OpenFiles {
+  readonly counts: Int32Array;
+
+  constructor(counts: Int32Array = new Int32Array(new SharedArrayBuffer(4 * 256))) {
+    this.counts = counts;
+  }
+
+  change(path: string, by: 1 | -1): void {
+    Atomics.add(this.counts, crc32(path) % this.counts.length, by);
+  }
+
+  mayHave(path: string): boolean {
+    return Atomics.load(this.counts, crc32(path) % this.counts.length) > 0;
+  }
 }
 
 export class FetchSlots {

@@ -7,7 +7,7 @@
 
 import { Worker } from 'node:worker_threads';
 import { ChurnMap, type RowFetch, type RowFetcher } from '../../sqlite-sm/internal.js';
-import { FetchSlots, slotCount } from './fetch-slots.js';
+import { FetchSlots, OpenFiles, slotCount } from './fetch-slots.js';
 import type { FetchCommand, FetchMessage, FetchWorkerData } from './fetch-worker.js';
 import { noteFetchedBytes } from './garbage.js';
 import { ShortTurns } from './short-turns.js';
@@ -34,14 +34,18 @@ interface Queued {
 class FetchThread {
   hasStarted = false;
   isExiting = false;
+  readonly number: number;
   readonly worker: Worker;
+  readonly openFiles = new OpenFiles();
   readonly #slots: FetchSlots;
   /** The callbacks of `close`. */
   readonly #closing: (() => void)[] = [];
 
   constructor(program: URL, number: number, slots: FetchSlots) {
-    const workerData: FetchWorkerData = { thread: number, memory: slots.memory };
+    const openFiles = this.openFiles.counts;
+    const workerData: FetchWorkerData = { thread: number, memory: slots.memory, openFiles };
     const resourceLimits = { maxYoungGenerationSizeMb: 2 };
+    this.number = number;
     this.#slots = slots;
     this.worker = new Worker(program, { workerData, resourceLimits });
     this.worker.on('message', (message: FetchMessage) => {
@@ -113,16 +117,25 @@ export class FetchThreads implements RowFetcher {
   close(path: string, done: () => void): void {
     const waiting = [...this.#urgent.keys(), ...this.#ordinary.keys()];
     this.#cancel((queued) => queued.path === path, waiting);
-    let left = this.#threads.size;
-    if (left === 0) return done();
-    for (const thread of this.#threads) {
-      thread.close(path, () => {
-        if (--left > 0) return;
-        this.#collect();
-        this.#turns.add(done);
-      });
-    }
+    if (this.#threads.size === 0) return done();
+    // One of the others may hang on the read of another group.
+    const users = [...this.#threads].filter((thread) => this.#mayUse(thread, path));
+    const finish = (): void => {
+      this.#collect();
+      this.#turns.add(done);
+    };
+    let left = users.length;
+    if (left === 0) finish();
+    for (const thread of users) thread.close(path, () => --left === 0 && finish());
     this.#keepProcessAlive();
+  }
+
+  /** Slots come first: a thread notes that it has opened a file before it finishes the slot. */
+  #mayUse({ number, openFiles }: FetchThread, path: string): boolean {
+    const isReading = [...this.#reads.keys()].some(
+      (slot) => this.#reads.get(slot)![0].path === path && this.#slots.isTakenBy(slot, number),
+    );
+    return isReading || openFiles.mayHave(path);
   }
 
   #queueOf({ fetch }: Queued): ChurnMap<Queued, true> {

@@ -2,13 +2,14 @@
 
 import { parentPort, workerData } from 'node:worker_threads';
 import { ReadConnection } from '../../sqlite-sm/storage/disk/index.js';
-import { FetchSlots, type SlotMemory, slotBytes } from './fetch-slots.js';
+import { FetchSlots, OpenFiles, type SlotMemory, slotBytes } from './fetch-slots.js';
 import { collectYoungGarbage } from './garbage.js';
 
 export interface FetchWorkerData {
   /** Above zero. */
   readonly thread: number;
   readonly memory: SlotMemory;
+  readonly openFiles: Int32Array;
 }
 
 export type FetchCommand = { readonly close: string } | 'exit';
@@ -24,9 +25,10 @@ const fastReadMs = 1;
 const uncollectedBytesMax = 512 * 1024;
 
 const port = parentPort!;
-const { thread, memory } = workerData as FetchWorkerData;
+const { thread, memory, openFiles } = workerData as FetchWorkerData;
 const slots = new FetchSlots(memory);
 const connections = new Map<string, ReadConnection>();
+const opened = new OpenFiles(openFiles);
 let uncollectedBytes = 0;
 /** Undefined at first, because messages may have been sent during the start. */
 let seenMailCount: number | undefined;
@@ -39,8 +41,12 @@ function post(message: FetchMessage, transferred?: ArrayBuffer): void {
 function read(slot: number): void {
   try {
     const path = slots.pathOf(slot);
-    const connection = connections.get(path) ?? new ReadConnection(path);
-    connections.set(path, connection);
+    let connection = connections.get(path);
+    if (connection === undefined) {
+      connection = new ReadConnection(path);
+      connections.set(path, connection);
+      opened.change(path, 1);
+    }
     const rows = connection.read(slots.rowsOf(slot));
     uncollectedBytes += rows.length;
     if (rows.length <= slotBytes) return slots.finish(slot, rows);
@@ -86,7 +92,7 @@ port.on('message', (command: FetchCommand) => {
     return port.close();
   }
   connections.get(command.close)?.close();
-  connections.delete(command.close);
+  if (connections.delete(command.close)) opened.change(command.close, -1);
   post('closed');
 });
 post('look');

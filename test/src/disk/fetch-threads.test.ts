@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import fs from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import { checkpointPages, Database } from '../../../sqlite-sm/storage/database.js';
@@ -113,6 +114,28 @@ describe('The threads that fetch cold data', function () {
     const failed = fetch([1]);
     path = existing;
     assert.deepEqual(await Promise.all([failed, fetch([2])]), [[undefined], ['2']]);
+  });
+
+  it('close a file while a thread hangs on another one', async () => {
+    const slots = new URL('../../../src/disk/fetch-slots.js', import.meta.url);
+    const hanging = `
+      import { BroadcastChannel, workerData } from 'node:worker_threads';
+      import { FetchSlots } from '${slots}';
+      new FetchSlots(workerData.memory).take(workerData.thread);
+      const channel = new BroadcastChannel('hanging');
+      channel.onmessage = () => process.exit();
+      channel.postMessage('taken');`;
+    const channel = new BroadcastChannel('hanging');
+    threads = new FetchThreads(() => 1, new URL(`data:text/javascript,${encodeURI(hanging)}`));
+    const hung = fetch([1]);
+    await once(channel, 'message');
+    const closed: string[] = [];
+    threads.close(path, () => closed.push('its file'));
+    await new Promise<void>((resolve) => threads.close(`${path}.other`, resolve));
+    assert.deepEqual(closed, []);
+    channel.postMessage('end');
+    assert.deepEqual(await hung, [undefined]);
+    channel.close();
   });
 
   it('give back the read of a thread that dies, and start another', async () => {
