@@ -61,13 +61,12 @@ describe('A change feed has no gap', () => {
   });
 
   it('for many keys that expire at once', async () => {
-    const dueMs = Date.now() + expiringCount / 40;
     await create('expiries PREFIX session: EVENTS expired');
-    for (let count = 0; count < expiringCount; count += 100_000) {
-      // On a slow machine the later keys expire at once.
-      const leftMs = Math.max(1, dueMs - Date.now());
-      assert.equal(await client.call('EVAL', setMany, 0, `session:${count}:`, 'PX', leftMs), null);
-    }
+    // One pipeline is one entry of the log, so on any machine all keys get the same expiry time.
+    const timed = `${setMany} return redis.call('TIME')`;
+    const scripts = [1, 2, 3].map((number) => ['EVAL', timed, 0, `session:${number}:`, 'PX', 1]);
+    const [first, ...others] = await client.pipeline(scripts);
+    assert.deepEqual(others, [first, first]);
     assert.equal((await untilDelivered('expiries', expiringCount)).old, 'v'.repeat(64));
   });
 });

@@ -33,6 +33,18 @@ describe('A read at the base port of a follower', () => {
     playing({ servers: 4 }, (cluster) => assert.equal(roundTrips(cluster), 1)),
   );
 
+  it(
+    'gets no report from a replica that has stopped, whose successor may have voted',
+    playing({}, (cluster) => {
+      cluster.command('SET', 'k', 'v');
+      const { node } = cluster.followers[0]!;
+      assert.equal(node.termReport?.term, node.term);
+      node.stop(() => {});
+      assert.equal(node.termReport, undefined);
+      cluster.crash(cluster.followers[0]!);
+    }),
+  );
+
   for (const [what, changed] of [
     ['is in a later term', (report: TermReport) => ({ ...report, term: report.term + 1 })],
     ['is no voter', (report: TermReport) => ({ ...report, replicaId: 'f'.repeat(40) })],

@@ -144,6 +144,8 @@ export class Gate {
     onEnd: () => {},
     waitingCount: () => 0,
   });
+  /** Those of the dispatcher, which the test fires by hand. */
+  readonly timers: { readonly ms: number; readonly callback: () => void }[] = [];
   readonly disk = { isLow: false };
   readonly subscriptions = new Subscriptions(noOtherPorts, { atTurnEnd: setImmediate });
   readonly users: Users;
@@ -194,7 +196,13 @@ export class Gate {
           connection.holdReason = reason;
         },
       },
-      timers: { after: () => () => {}, atTurnEnd: setImmediate },
+      timers: {
+        after: (ms, callback) => {
+          this.timers.push({ ms, callback });
+          return () => {};
+        },
+        atTurnEnd: setImmediate,
+      },
       context: {
         process: { applyVersion: () => 11 } as ServerContext['process'],
         cluster: { audit: () => {} } as unknown as ServerContext['cluster'],

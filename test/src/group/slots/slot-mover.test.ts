@@ -348,6 +348,23 @@ describe('The mover of slots', () => {
     mover.stop();
   });
 
+  it('does not rest for the time that it has only waited', async () => {
+    const [source] = world.groups;
+    // A pause takes long on a saturated server, and clients write meanwhile.
+    world.onPause = () => {
+      source.harness.nowMs += 5000;
+      for (let i = 0; i < 200; i += 1) source.harness.run('SET', `key${i}`, 'x');
+    };
+    const mover = world.moverOf(source);
+    mover.setTasks([{ target: 2, slots: [[0, 16383]] }]);
+    while (source.harness.machine.hasMovedSlots === false || !source.isIdle) {
+      await new Promise((resolve) => setImmediate(resolve));
+    }
+    mover.stop();
+    // After the first one, in which orders are gathered.
+    assert.deepEqual(world.pausesMs.slice(1), []);
+  });
+
   it('moves slots to a target that always takes a second to answer', async () => {
     const [source] = world.groups;
     world.answerMs = 1000;
