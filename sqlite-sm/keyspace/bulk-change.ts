@@ -13,4 +13,6 @@ export interface AppliedBulkChange extends BulkChange {
   /** The stamp of its entry. In a two-phase commit, that of the entry that locked the slots. */
   readonly stamp: number;
   readonly isInScript: boolean;
+  /** @internal In a two-phase commit: the place of its part among those of the lock. */
+  readonly placeInBatch?: number;
 }

@@ -127,7 +127,14 @@ export class Keyspace extends KeyFinder {
   /** @internal */
   readonly feeds = new FeedCatalog(this.undo);
   /** Set while a part of a two-phase commit runs (sharding/two-phase-commit/dry-run.ts). */
-  part: { readonly timeMs: number; readonly seeds: DrawnNumbers } | undefined;
+  part:
+    | {
+        readonly timeMs: number;
+        readonly seeds: DrawnNumbers;
+        /** @internal Among the parts of its lock. */
+        readonly place?: number;
+      }
+    | undefined;
   /** Runs a write of that part as a command of its own. Set by the owner. */
   runInPart!: (command: Pick<DecodedCommand, 'kind' | 'db' | 'args'>) => void;
   /** In a scratch keyspace: the keys that the commands name, by `idOfKey`. No others are there. */
@@ -548,7 +555,9 @@ export class Keyspace extends KeyFinder {
   /** @internal The owner hears of it when the command is complete, unless it is undone. */
   reportBulkChange(change: BulkChange): void {
     this.changes.capture?.onBulkChange(change);
-    const applied = { ...change, stamp: this.stampMs, isInScript: this.isInScript };
+    const { stampMs: stamp, isInScript, part } = this;
+    const inBatch = part?.place !== undefined && { placeInBatch: part.place };
+    const applied = { ...change, stamp, isInScript, ...inBatch };
     this.undo.push({ undo: () => {}, settle: () => this.onBulkChange?.(applied) });
   }
 

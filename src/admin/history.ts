@@ -13,8 +13,9 @@ import {
   withoutGap,
 } from '../../raft/internal.js';
 import { type HistoryEvent, historyDirectory, readEvents } from '../group/index.js';
+import type { Bound } from './past-bound.js';
 import { endOf, furthestOfEach, lastStampOf } from './past-groups.js';
-import { type Bound, isOther, isWithin } from './past-state.js';
+import { isOther, isWithin } from './past-state.js';
 import type { OpenSource } from './source.js';
 
 export interface GroupHistory {
@@ -84,8 +85,10 @@ export function endsAfter(
   group: number,
   bound: Bound,
 ): boolean {
-  const stop = bound.kind === 'time' ? bound.stops?.get(group) : undefined;
-  return !isWithin(end, bound) && end.index >= (stop?.index ?? 0);
+  if (bound.kind !== 'time' || bound.stops === undefined) return !isWithin(end, bound);
+  const stop = bound.stops.get(group);
+  // Groups without a part of the event may be needed up to its stamp (past-event.ts).
+  return stop === undefined ? end.stamp > bound.ms + 1 : end.index >= stop.index;
 }
 
 function reachesBack({ snapshots, log }: OpenSource, bound: Bound): boolean {

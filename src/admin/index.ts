@@ -29,6 +29,7 @@ export {
   warnOfPorts,
 } from './init.js';
 export { giveSnapshot } from './new-cluster.js';
+export { type Bound, stopOf } from './past-bound.js';
 export {
   checkWhole,
   endOf,
@@ -41,7 +42,7 @@ export {
 } from './past-groups.js';
 export { type PastMoment, replayHistories } from './past-moment.js';
 export { missingSlots } from './past-moves.js';
-export { type Bound, isWithin, parseBound } from './past-state.js';
+export { isWithin, parseBound } from './past-state.js';
 export { keepUsers, localUsersIn, usersIn } from './past-users.js';
 export { ReplayAudit } from './replay-audit.js';
 export { isComplete, salvage } from './salvage.js';

@@ -12,11 +12,14 @@
 import {
   type LoggedStep,
   packRelease,
+  readRelease,
   type SnapshotCommits,
   twoPhaseArgs,
   twoPhaseSteps,
   type UnacknowledgedCommit,
 } from '../../sqlite-sm/internal.js';
+import type { Stop } from './past-bound.js';
+import { lockReleasedAt, payloadBefore } from './past-event.js';
 import type { PastState, Source } from './past-state.js';
 
 export interface GroupWithSteps {
@@ -26,6 +29,8 @@ export interface GroupWithSteps {
   readonly twoPhase: SnapshotCommits;
   /** Its later entries have no stamp below this one. */
   readonly nextStamp: number;
+  /** The record before which it ends, if that is known. */
+  readonly stop?: Stop | undefined;
 }
 
 type Commands = readonly (readonly Buffer[])[];
@@ -82,10 +87,14 @@ export function lastWholeEntries(groups: readonly GroupWithSteps[]): ReadonlyMap
  */
 export function endsOfCommits(groups: readonly GroupWithSteps[]): ReadonlyMap<number, Commands> {
   const ends = new Map<number, Commands>();
+  const event = batchOfEvent(groups);
   for (const { group, twoPhase } of groups) {
-    const commands = twoPhase.locks.flatMap(({ number, coordinator }) => {
+    const commands = twoPhase.locks.flatMap(({ number, coordinator, batchId }) => {
       const coordinating = groups.find((each) => each.group === coordinator);
-      const decided = coordinating && releaseOf(coordinating, group, number);
+      let decided = coordinating && releaseOf(coordinating, group, number);
+      if (decided !== undefined && batchId === event?.batchId) {
+        decided = releaseBefore(decided, event.places.get(group) ?? 0);
+      }
       // It finds nothing after the decided one, unless that one has failed.
       const empty = packRelease({ lock: number, parts: [] });
       return (decided === undefined ? [empty] : [decided, empty]).map(twoPhaseArgs.release);
@@ -105,6 +114,34 @@ export function endsOfCommits(groups: readonly GroupWithSteps[]): ReadonlyMap<nu
   return ends;
 }
 
+/**
+ * The batch of the event before which the groups end, if that is a two-phase commit. `places` has
+ * the place of the event in each participant. It is empty unless all are known, because otherwise
+ * an earlier transaction of the batch could take effect in only some of its groups.
+ */
+function batchOfEvent(
+  groups: readonly GroupWithSteps[],
+): { readonly batchId: string; readonly places: ReadonlyMap<number, number> } | undefined {
+  const [batchId] = groups.flatMap(({ log, stop, twoPhase }) => {
+    const number = lockReleasedAt(log, stop);
+    return twoPhase.locks.find((lock) => lock.number === number)?.batchId ?? [];
+  });
+  if (batchId === undefined) return undefined;
+  const places = new Map<number, number>();
+  for (const { group, stop, twoPhase } of groups) {
+    if (!twoPhase.locks.some((lock) => lock.batchId === batchId)) continue;
+    if (stop?.placeInBatch === undefined) return { batchId, places: new Map() };
+    places.set(group, stop.placeInBatch);
+  }
+  return { batchId, places };
+}
+
+/** The keys that a release replaces are left out too, because they come after all parts. */
+function releaseBefore(release: Buffer, place: number): Buffer {
+  const { lock, parts, corrected } = readRelease(release);
+  return packRelease({ lock, parts: parts.filter((each) => each < place), corrected });
+}
+
 function releaseOf(
   coordinating: GroupWithSteps,
   participant: number,
@@ -122,14 +159,16 @@ function releaseOf(
   return undefined;
 }
 
-function* stepsIn({ log, at, twoPhase }: GroupWithSteps): Generator<{
+function* stepsIn({ log, at, twoPhase, stop }: GroupWithSteps): Generator<{
   readonly index: number;
   readonly stamp: number;
   readonly step: LoggedStep;
 }> {
   if (log === undefined || log.lastIndex <= log.baseIndex || !twoPhase.areKnown) return;
-  for (const { index, stamp, kind, payload } of log.entries(log.baseIndex + 1)) {
+  for (const entry of log.entries(log.baseIndex + 1)) {
+    const { index, stamp, kind } = entry;
     if (index > at.index) return;
-    if (kind === 'command') for (const step of twoPhaseSteps(payload)) yield { index, stamp, step };
+    if (kind !== 'command') continue;
+    for (const step of twoPhaseSteps(payloadBefore(entry, stop))) yield { index, stamp, step };
   }
 }

@@ -13,12 +13,12 @@ import {
 } from '../../sqlite-sm/internal.js';
 import { haveCommonSlots } from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
+import { type Bound, type Stop, stopOf } from './past-bound.js';
 import { endsOfCommits, type GroupWithSteps, lastWholeEntries } from './past-commits.js';
 import { restartedFeeds } from './past-feeds.js';
 import { equalIndexes } from './past-indexes.js';
 import { endsOfMoves, missingSlots } from './past-moves.js';
 import {
-  type Bound,
   changePastState,
   isOther,
   type PastCommand,
@@ -36,6 +36,8 @@ export interface PastGroup {
   readonly at: PastState;
   /** The last entry of the source that is included. */
   readonly sourceIndex: number;
+  /** The record of an event before which it ends. */
+  readonly stop?: Stop | undefined;
   /** The directory that contains its files. */
   readonly files: string;
   /** A sentence for the operator, without its full stop. */
@@ -169,25 +171,29 @@ export async function endTwoPhaseCommits(
 }
 
 function withSteps(sources: readonly OpenSource[], groups: readonly PastGroup[]): GroupWithSteps[] {
-  return groups.map(({ at, files }, position) => {
+  return groups.map(({ at, files, stop }, position) => {
     const { group, log: whole, snapshots, completeUntilMs = 0 } = sources[position]!;
     const newest = snapshots.at(-1);
     const isOverruled = newest?.manifest.index === at.index && isOther(newest, whole);
     const log = isOverruled ? undefined : whole;
     const [next] = log !== undefined && at.index >= log.baseIndex ? log.entries(at.index + 1) : [];
     // `completeUntilMs` is by another clock than the stamps, so it only breaks a tie.
-    const nextStamp = next?.stamp ?? at.stamp + Number(completeUntilMs > at.stamp);
-    return { group, log, at, nextStamp, twoPhase: readSnapshotCommits(files) };
+    const stampAfter = next?.stamp ?? at.stamp + Number(completeUntilMs > at.stamp);
+    const nextStamp = at.index === stop?.index ? at.stamp : stampAfter;
+    return { group, log, at, nextStamp, stop, twoPhase: readSnapshotCommits(files) };
   });
 }
 
-/** Whether each slot is in one group, and no step of a transaction lacks its cause. */
-export function isOneMoment(sources: readonly OpenSource[], groups: readonly PastGroup[]): boolean {
-  return (
-    missingSlots(groups).length === 0 &&
-    !haveCommonSlots(groups.map(({ at }) => at.slots)) &&
-    (groups.length === 1 || lastWholeEntries(withSteps(sources, groups)).size === 0)
-  );
+export function isEachSlotInOneGroup(groups: readonly PastGroup[]): boolean {
+  return missingSlots(groups).length === 0 && !haveCommonSlots(groups.map(({ at }) => at.slots));
+}
+
+/** Whether no step of a transaction lacks its cause. */
+export function areStepsWhole(
+  sources: readonly OpenSource[],
+  groups: readonly PastGroup[],
+): boolean {
+  return groups.length === 1 || lastWholeEntries(withSteps(sources, groups)).size === 0;
 }
 
 async function goBack(
@@ -205,7 +211,7 @@ async function goBack(
     const warning =
       `group ${source.group} ends at index ${index} instead of ${group.at.index}, because its ` +
       `next entry is part of ${lack}`;
-    return { ...earlier, warning };
+    return { ...earlier, stop: group.stop, warning };
   } catch (error) {
     if (!(error instanceof DirectoryError)) throw error;
     const warning =
@@ -251,7 +257,8 @@ export async function writeGroup(
   const steps = stepsOf(`group ${source.group}`, listener);
   const at = await writePastState(source, bound, work, files, steps);
   fs.rmSync(work, { recursive: true });
-  return { group: source.group, title: source.title, at, sourceIndex: at.index, files };
+  const { group, title } = source;
+  return { group, title, at, sourceIndex: at.index, stop: stopOf(bound, group), files };
 }
 
 /** A slot that no group owns could never be written. Throws `DirectoryError`. */

@@ -8,17 +8,19 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { DirectoryError } from '../disk/index.js';
 import type { GroupHistory } from './history.js';
+import type { Bound } from './past-bound.js';
+import { missingKeysWarning, withCauses } from './past-event.js';
 import {
+  areStepsWhole,
   checkTime,
   checkWhole,
-  isOneMoment,
+  isEachSlotInOneGroup,
   leftOut,
   type PastGroup,
   settleGroups,
   warningsOf,
   writeGroup,
 } from './past-groups.js';
-import type { Bound } from './past-state.js';
 import type { OpenSource } from './source.js';
 import type { StepListener } from './steps.js';
 
@@ -29,6 +31,8 @@ export interface PastMoment {
   readonly reachedMs: number;
   /** Sentences without a full stop. */
   readonly warnings: readonly string[];
+  /** The state before an event has fewer keys than the event has found. A warning says so. */
+  readonly lacksKeys?: boolean;
 }
 
 export interface ReplayOptions {
@@ -60,7 +64,7 @@ export async function replayHistories(
     );
   }
   const exact = await replay(histories, bound, options);
-  if (exact !== undefined) return exact;
+  if (exact !== undefined) return withCountCheck(exact, bound);
   const { ms } = bound as Extract<Bound, { kind: 'time' }>;
   const asked = new Date(ms).toISOString();
   const failure =
@@ -77,9 +81,15 @@ export async function replayHistories(
     const warning =
       `stepped back to ${new Date(earlier.reachedMs).toISOString()}, because a slot move or a ` +
       `transaction over several groups was under way at ${asked}`;
-    return { ...earlier, warnings: [warning, ...earlier.warnings] };
+    return withCountCheck({ ...earlier, warnings: [warning, ...earlier.warnings] }, bound);
   }
   throw new DirectoryError(failure);
+}
+
+function withCountCheck(moment: PastMoment, bound: Bound): PastMoment {
+  const warning = missingKeysWarning(bound, moment.groups);
+  if (warning === undefined) return moment;
+  return { ...moment, warnings: [...moment.warnings, warning], lacksKeys: true };
 }
 
 /** Undefined if `bound` is a time, and an earlier one has to be tried. */
@@ -100,7 +110,8 @@ async function replay(
     if (!isComplete && !salvages) checkTime(sources, bound);
     const directory = fs.mkdtempSync(join(scratch(), 'past-'));
     const written: PastGroup[] = [];
-    for (const each of sources) written.push(await writeGroup(each, bound, directory, progress));
+    const end = withCauses(bound, sources);
+    for (const each of sources) written.push(await writeGroup(each, end, directory, progress));
     if (isComplete && bound.kind === 'time' && !isOneMoment(sources, written)) {
       fs.rmSync(directory, { recursive: true });
       return undefined;
@@ -119,4 +130,13 @@ async function replay(
   } finally {
     for (const source of sources) source.close();
   }
+}
+
+/**
+ * Before an event, a step without its cause came after the event. `settleGroups` removes just that,
+ * whereas an earlier time would also drop writes that the event has found.
+ */
+function isOneMoment(sources: readonly OpenSource[], groups: readonly PastGroup[]): boolean {
+  const isBeforeEvent = groups.some(({ stop }) => stop !== undefined);
+  return isEachSlotInOneGroup(groups) && (isBeforeEvent || areStepsWhole(sources, groups));
 }

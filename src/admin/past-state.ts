@@ -22,33 +22,17 @@ import {
 import {
   commandByteLength,
   encodeCommand,
-  endOfRecord,
   type MachineEntry,
   type RecordPlace,
   type SnapshotSlots,
   SqliteStateMachine,
-  twoPhaseSteps,
   writeKind,
 } from '../../sqlite-sm/internal.js';
 import { DirectoryError, machineFiles } from '../disk/index.js';
+import { type Bound, stopOf } from './past-bound.js';
+import { payloadBefore } from './past-event.js';
 import { ReplayMemory } from './past-memory.js';
 import { type StepListener, unheard } from './steps.js';
-
-/** The last entry to include. */
-export type Bound =
-  | { readonly kind: 'index'; readonly index: LogIndex }
-  /** Entries with a stamp up to here. Milliseconds since the epoch. */
-  | {
-      readonly kind: 'time';
-      readonly ms: number;
-      /**
-       * By group: later records are included up to just before this one, because writes and the
-       * mistake after them may share a stamp. Steps of two-phase commits still end at `ms`, so that
-       * all groups agree on them.
-       */
-      readonly stops?: ReadonlyMap<number, RecordPlace>;
-    }
-  | { readonly kind: 'all' };
 
 export interface PastState extends SnapshotSlots {
   readonly index: LogIndex;
@@ -92,6 +76,13 @@ export function parseBound(text: string | undefined): Bound {
     throw new DirectoryError(`Cannot read "${text}": expected ${forms}`);
   }
   if (zoned.test(text)) {
+    const [ambiguous] = ambiguousZone.exec(text.replace(/\(.*\)$/, '')) ?? [];
+    if (ambiguous !== undefined) {
+      throw new DirectoryError(
+        `Cannot read "${text}": ${ambiguous} is the name of several time zones. Give the offset ` +
+          'instead, as `date -Iseconds` prints it: 2026-03-01T20:00:00+08:00',
+      );
+    }
     if (!/^\d\d?[/.-]\d/.test(text)) return { kind: 'time', ms };
     throw new DirectoryError(
       `Cannot read "${text}": its first number may be the day or the month, expected ${forms}`,
@@ -106,6 +97,9 @@ export function parseBound(text: string | undefined): Bound {
  */
 const zoned =
   /:\d\d(\.\d+)?\s*([ap]m\s*)?(z|utc?|gmt|[ecmp][sd]t|(utc|gmt)?[+-]\d\d(:?\d\d)?)(\s+\d{4}|\s*\(.*\))?$/i;
+
+/** JavaScript takes these for zones of the USA, but China, Cuba or the Philippines use them too. */
+const ambiguousZone = /(?<![a-z])(cst|cdt|pst)(?![a-z])/i;
 
 /** JavaScript accepts February 30 as March 2. */
 function isDay(text: string): boolean {
@@ -269,19 +263,12 @@ function* entriesWithin(
   bound: Bound,
   group: number,
 ): Generator<MachineEntry> {
-  const stop = bound.kind === 'time' ? bound.stops?.get(group) : undefined;
+  const stop = stopOf(bound, group);
+  const end = bound.kind === 'time' ? { ...bound, ms: bound.othersUntilMs ?? bound.ms } : bound;
   for (const entry of log.entries(firstIndex)) {
-    const { index, kind, payload } = entry;
-    if (!isWithin(entry, bound)) {
-      if (stop === undefined || (kind === 'command' && twoPhaseSteps(payload).length > 0)) return;
-    }
-    if (index === stop?.index) {
-      let offset = 0;
-      for (let at = 0; at < stop.position; at += 1) offset = endOfRecord(payload, offset);
-      if (offset > 0) yield { ...entry, payload: payload.subarray(0, offset) };
-      return;
-    }
-    yield entry;
+    if (stop === undefined ? !isWithin(entry, end) : entry.index > stop.index) return;
+    if (entry.index !== stop?.index) yield entry;
+    else if (stop.position > 0) yield { ...entry, payload: payloadBefore(entry, stop) };
   }
 }
 

@@ -7,6 +7,7 @@ import {
   isWithin,
   type OpenSource,
   stepsOf,
+  stopOf,
 } from '../admin/index.js';
 import { DirectoryError } from '../disk/index.js';
 import { type CopyOptions, consecutive, LocalCopy } from './local-copy.js';
@@ -97,11 +98,13 @@ export class ArchivedGroup implements GroupHistory {
   /** Downloads the objects that `bound` needs. */
   async #logAfter(base: Base, bound: Bound, indexMax: LogIndex): Promise<readonly LogRef[]> {
     const { logs, broken } = await listLog(this.#archive.objects, this.#chain, base.index);
-    const stopIndex = bound.kind === 'time' ? (bound.stops?.get(this.group)?.index ?? 0) : 0;
+    const stopIndex = stopOf(bound, this.group)?.index ?? 0;
+    // Groups without a part of an event may be needed up to its stamp.
+    const end = bound.kind === 'time' && bound.stops ? { ...bound, ms: bound.ms + 1 } : bound;
     const available = consecutive(logs, base.index);
     const needed = available.filter(
       ({ firstIndex: index, firstStamp: stamp }) =>
-        index <= indexMax && (isWithin({ index, stamp }, bound) || index <= stopIndex),
+        index <= indexMax && (isWithin({ index, stamp }, end) || index <= stopIndex),
     );
     const lastIndex = available.at(-1)?.lastIndex ?? base.index;
     const wantedIndex = bound.kind === 'index' ? Math.min(bound.index, indexMax) : indexMax;

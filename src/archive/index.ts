@@ -1,5 +1,6 @@
 // The continuous archive (README.md). It is never loaded in a server's process.
 
+export { readUnexpired } from './expiry.js';
 export { folderOf, openLocation } from './location.js';
 export { isDamage, MissingKeyError, Objects } from './objects.js';
 export { type Archive, openArchive } from './opening.js';

@@ -5,7 +5,7 @@ import {
   DirectoryStore,
   type ObjectStore,
   openS3Store,
-  type ReserveBytes,
+  type SpaceCheck,
 } from '../object-store/index.js';
 import { bucketAddressOf } from '../options/index.js';
 
@@ -15,11 +15,11 @@ export interface Location {
   readonly prefix: string;
 }
 
-/** `text`: a directory, or `s3://bucket/path`. `reserveBytes` as in `DirectoryStore`. */
-export async function openLocation(text: string, reserveBytes?: ReserveBytes): Promise<Location> {
+/** `text`: a directory, or `s3://bucket/path`. `checkSpace` as in `DirectoryStore`. */
+export async function openLocation(text: string, checkSpace?: SpaceCheck): Promise<Location> {
   const address = bucketAddressOf(text);
   if (address === undefined)
-    return { store: new DirectoryStore(resolve(text), reserveBytes), prefix: '' };
+    return { store: new DirectoryStore(resolve(text), checkSpace), prefix: '' };
   return { store: await openS3Store(address.bucket), prefix: address.prefix };
 }
 

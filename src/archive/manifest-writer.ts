@@ -17,6 +17,8 @@ import { type Objects, padded } from './objects.js';
 /** A reader may just have listed the previous one, and it stands in for a damaged one. */
 const keptCount = 2;
 const removalsMax = 32;
+/** A listing begins this long before the oldest known manifest, for uploaders with a slow clock. */
+const listedMarginMs = 3_600_000;
 
 export class ManifestWriter {
   /** What the next manifest will have. */
@@ -61,9 +63,16 @@ export class ManifestWriter {
     return this.#own.length > 0;
   }
 
-  /** Updates `others`. Returns false if the last manifest of this uploader is gone. */
-  async list(): Promise<boolean> {
-    const listed = await this.#objects.list(manifestFolder);
+  /**
+   * Updates `others`. Returns false if the last manifest of this uploader is gone. Unless
+   * `isComplete`, it skips the range in which earlier listings have found nothing.
+   */
+  async list(isComplete: boolean): Promise<boolean> {
+    const known = [...this.#own, ...this.#useless, ...this.others.map(({ name }) => name)];
+    const [oldest] = known.sort();
+    const fromMs = isComplete || oldest === undefined ? 0 : sequenceOf(oldest) - listedMarginMs;
+    const from = fromMs > 0 ? padded(fromMs) : undefined;
+    const listed = await this.#objects.list(manifestFolder, from);
     const names = [...listed.keys()].filter((name) => !this.#own.includes(name));
     const { intact, damaged, unread } = await readManifests(this.#objects, names);
     this.others = intact;
@@ -94,6 +103,10 @@ export class ManifestWriter {
     this.others = this.others.filter((other) => !replaced.includes(other));
     for (const name of names) await this.#objects.remove(name);
   }
+}
+
+function sequenceOf(name: string): number {
+  return Number.parseInt(name.slice(manifestFolder.length + 1), 10);
 }
 
 function isReplaced(manifest: Manifest, by: Manifest): boolean {

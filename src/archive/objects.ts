@@ -85,10 +85,14 @@ export class Objects {
     return name.includes('.raw') ? packed : brotliDecompressSync(packed, { chunkSize: 256 * 1024 });
   }
 
-  /** By name. Files that Holt has not written are left out, and so are never deleted. */
-  async list(folder: string): Promise<Map<string, Omit<StoredObject, 'key'>>> {
+  /**
+   * By name. Files that Holt has not written are left out, and so are never deleted. Those whose
+   * name in the folder is before `from` may be left out, too.
+   */
+  async list(folder: string, from?: string): Promise<Map<string, Omit<StoredObject, 'key'>>> {
     const found = new Map<string, Omit<StoredObject, 'key'>>();
-    for await (const { key, ...object } of this.#store.list(`${this.#prefix}${folder}/`)) {
+    const prefix = `${this.#prefix}${folder}/`;
+    for await (const { key, ...object } of this.#store.list(prefix, from && prefix + from)) {
       const name = key.slice(this.#prefix.length);
       if (namePattern.test(name)) found.set(name, object);
     }

@@ -6,7 +6,7 @@ import { type Cipher, ObjectStoreError } from '../object-store/index.js';
 import { areForked } from './forks.js';
 import { folderOf, isClusterFolder, type Location, openLocation } from './location.js';
 import { manifestFolder, readManifest, readManifests, type StoredManifest } from './manifest.js';
-import { Objects } from './objects.js';
+import { Objects, padded } from './objects.js';
 import { rangesText } from './ranges.js';
 
 export interface Archive extends StoredManifest {
@@ -43,11 +43,16 @@ export async function openArchive(
   return openNewest(new Objects(store, `${prefix}${clusters[0]}/`, decrypt));
 }
 
+/** How far a reader looks back first. An idle uploader writes a manifest every three minutes. */
+const firstWindowMs = 3_600_000;
+
 export async function openNewest(objects: Objects): Promise<Archive> {
-  const read = async () => readManifests(objects, (await objects.list(manifestFolder)).keys());
-  let { intact, damaged } = await read();
-  // An uploader may have replaced what was listed.
-  if (damaged.length > 0 || intact.length === 0) ({ intact, damaged } = await read());
+  let { intact, damaged } = await readLatest(objects);
+  // An uploader may have replaced what was listed, and another history may have ended long ago.
+  if (damaged.length > 0 || intact.length === 0 || intact[0]?.manifest.isForked) {
+    const names = (await objects.list(manifestFolder)).keys();
+    ({ intact, damaged } = await readManifests(objects, names));
+  }
   const [newest] = intact;
   if (newest === undefined) throw objects.damage(manifestFolder, 'has no intact manifest');
   const { manifest } = newest;
@@ -61,6 +66,16 @@ export async function openNewest(objects: Objects): Promise<Archive> {
   const newer = damaged.find((name) => name > newest.name);
   const warning = newer && `"${objects.urlOf(newer)}" is damaged, so an earlier manifest is used`;
   return checked({ objects, ...newest, warning });
+}
+
+/** Manifests are named by their time, so a listing need not pass over all that were deleted. */
+async function readLatest(objects: Objects): ReturnType<typeof readManifests> {
+  const nowMs = Date.now();
+  for (let windowMs = firstWindowMs; ; windowMs *= 4) {
+    const from = windowMs < nowMs ? padded(nowMs - windowMs) : undefined;
+    const listed = await objects.list(manifestFolder, from);
+    if (listed.size > 0 || from === undefined) return readManifests(objects, listed.keys());
+  }
 }
 
 function endsText({ manifest }: StoredManifest): string {

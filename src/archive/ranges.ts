@@ -12,7 +12,7 @@ export interface Range {
   readonly untilMs: number;
 }
 
-/** A removed group takes its last entries along, which normally costs a few seconds. */
+/** A group that is removed before its log is archived takes its last entries along. */
 const removalMsMax = 60_000;
 
 /** The first restorable time after the gap; infinite while there is none. */
@@ -22,12 +22,19 @@ export function endOfGap(manifest: Manifest, { group, index }: Gap): number {
   return Math.min(base?.stamp ?? Infinity, removedMs);
 }
 
+/** Ascending, and without those of groups that had nothing left to archive at their removal. */
+function realGaps(manifest: Manifest): Gap[] {
+  return manifest.gaps
+    .filter((gap) => gap.reason !== 'removed' || endOfGap(manifest, gap) > gap.fromMs + 1)
+    .sort((one, other) => one.fromMs - other.fromMs);
+}
+
 /** Ascending. */
 export function rangesOf(manifest: Manifest): Range[] {
   const endMs = manifest.checkpoint?.ms ?? -Infinity;
   const ranges: Range[] = [];
   let { fromMs } = manifest;
-  for (const gap of manifest.gaps.toSorted((one, other) => one.fromMs - other.fromMs)) {
+  for (const gap of realGaps(manifest)) {
     ranges.push({ fromMs, untilMs: Math.min(gap.fromMs, endMs) });
     fromMs = Math.max(fromMs, gap.fromMs + 1, endOfGap(manifest, gap));
   }
@@ -41,7 +48,7 @@ export function isFromStart({ groups, gaps }: Manifest): boolean {
   );
 }
 
-/** Whether an operator should know of it. */
+/** Whether a restore into it is refused, rather than taken back to the time before it. */
 export function isLoss(manifest: Manifest, gap: Gap): boolean {
   if (gap.reason === 'removed') return endOfGap(manifest, gap) - gap.fromMs > removalMsMax;
   return gap.reason !== 'start';
@@ -50,8 +57,8 @@ export function isLoss(manifest: Manifest, gap: Gap): boolean {
 /** Gaps of several groups that overlap count as one. */
 export function countLosses(manifest: Manifest): number {
   let [count, endMs] = [0, -Infinity];
-  for (const gap of manifest.gaps.toSorted((one, other) => one.fromMs - other.fromMs)) {
-    if (!isLoss(manifest, gap)) continue;
+  for (const gap of realGaps(manifest)) {
+    if (gap.reason === 'start') continue;
     if (gap.fromMs >= endMs) count += 1;
     endMs = Math.max(endMs, endOfGap(manifest, gap));
   }

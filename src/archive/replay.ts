@@ -40,6 +40,13 @@ export async function replayArchive(
       groups: moment.groups.map((group) => ({ ...group, omitted: '' })),
       warnings: [...own.filter((text) => text !== undefined), ...moment.warnings],
     };
+  } catch (cause) {
+    // An archive that has all logs from their start is tried for any time.
+    const isEarly = asked.kind === 'time' && asked.ms < (rangesOf(manifest)[0]?.fromMs ?? 0);
+    if (!isEarly || !(cause instanceof DirectoryError) || /Restorable: /.test(cause.message)) {
+      throw cause;
+    }
+    throw new DirectoryError(`${cause.message}. ${rangesText(manifest)}`, { cause });
   } finally {
     for (const history of histories) history.close();
   }

@@ -92,7 +92,7 @@ export class UploadLoop {
   }
 
   #report(): void {
-    const status = this.#uploader?.status ?? { gaps: 0, needsBase: false };
+    const status = this.#uploader?.status ?? { gaps: 0, needsBase: false, isUnread: true };
     const { upload, maintenance } = this.#problems;
     this.#options.report({ ...status, problem: upload ?? maintenance });
   }

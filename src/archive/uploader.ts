@@ -11,6 +11,7 @@ import type { EntryId } from '../group/index.js';
 import { mapConcurrently } from '../object-store/index.js';
 import { checkpointOf, type SurveyedGroup, surveyGroups } from './checkpoints.js';
 import { checkForks } from './forks.js';
+import { IdleGroups } from './idle-groups.js';
 import { LostLogError, uploadLog } from './log-upload.js';
 import { Maintenance, type UploaderOptions } from './maintenance.js';
 import { type Chain, type Checkpoint, chainOf, type Manifest, newChain } from './manifest.js';
@@ -38,7 +39,9 @@ export class Uploader {
   /** By group, on the monotonic clock. */
   readonly #lostSinceMs = new Map<number, number>();
   #listedMs = -Infinity;
+  #completelyListedMs = -Infinity;
   #savedMs = -Infinity;
+  readonly #idle = new IdleGroups();
   /** The saved manifest, with the time of its checkpoint advanced while nothing was written. */
   #current: Manifest;
   #uploadedUsers: string | undefined;
@@ -73,6 +76,7 @@ export class Uploader {
       gaps: countLosses(manifest),
       needsBase: manifest.groups.some((chain) => hasOpenGap(manifest, chain)),
       checkedMs: manifest.check?.ms,
+      idleGroups: this.#idle.after(manifest.checkpoint, this.#nowMs()),
     };
   }
 
@@ -87,6 +91,7 @@ export class Uploader {
     const archivedIndexOf = (group: number) => chainOf(draft, group)?.last.index ?? 0;
     const { surveyed, errors } = await surveyGroups(groups, archivedIndexOf);
     if (surveyed.length === 0) throw errors[0] ?? new Error('The cluster has no group yet');
+    this.#idle.onSurvey(surveyed);
     const fork = await checkForks(objects, writer, surveyed);
     draft.isForked = fork !== undefined;
     // Asked again, because a group that is newer than the survey may have received slots.
@@ -133,11 +138,25 @@ export class Uploader {
   async #listIfDue(): Promise<void> {
     if (!this.#isLongAgo(this.#listedMs)) return;
     // If the last manifest is missing, other objects may be too, so a check is due at once.
-    if (!(await this.#writer.list())) {
+    if (!(await this.#list())) {
       delete this.#writer.draft.check;
       this.#savedMs = -Infinity;
     }
     this.#listedMs = this.#options.clock.monotonicMs();
+  }
+
+  /**
+   * A new archive may have been begun because the manifests of an older one were deleted by
+   * mistake. Until it deletes objects itself, it looks once a day whether they were put back.
+   */
+  async #list(): Promise<boolean> {
+    const [writer, { clock, keepMs }] = [this.#writer, this.#options];
+    const periodMs = basePeriodMs(keepMs);
+    const isNew = this.#nowMs() - writer.saved.createdMs < keepMs + periodMs;
+    const isComplete = isNew && clock.monotonicMs() - this.#completelyListedMs >= periodMs;
+    const hasOwn = await writer.list(isComplete);
+    if (isComplete) this.#completelyListedMs = clock.monotonicMs();
+    return hasOwn;
   }
 
   #chainFor(group: number): Chain {
@@ -152,7 +171,11 @@ export class Uploader {
     const { draft } = this.#writer;
     for (const group of removedGroups.filter((each) => !draft.removedGroups.includes(each))) {
       const chain = this.#chainFor(group);
-      chain.removedMs = Math.max(...surveyed.map(({ second }) => second.last.stamp));
+      const isIdle = this.#idle.after(draft.checkpoint, this.#nowMs()).includes(group);
+      // The gap of an idle group is empty. It only keeps the last checkpoint that has the group.
+      chain.removedMs = isIdle
+        ? draft.checkpoint!.ms + 1
+        : Math.max(...surveyed.map(({ second }) => second.last.stamp));
       this.#addGap(group, 'removed', { index: Number.MAX_SAFE_INTEGER, stamp: chain.removedMs });
       draft.removedGroups = [...draft.removedGroups, group];
       this.#waiting = [];

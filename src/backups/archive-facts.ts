@@ -6,6 +6,10 @@ export interface ArchiveStatus {
   readonly uploader: number;
   /** The earliest and the latest restorable time; undefined until there is one. */
   readonly range?: { readonly fromMs: number; readonly untilMs: number } | undefined;
+  /** The uploader has not been able to read the archive, so `range` is unknown. */
+  readonly isUnread?: boolean;
+  /** Groups that can be removed without a gap, because nothing of them is left to archive. */
+  readonly idleGroups?: readonly number[];
   /** Periods within the retention that cannot be restored, because log was lost or damaged. */
   readonly gaps: number;
   /** The present cannot be restored until a new base backup is uploaded. */

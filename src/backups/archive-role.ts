@@ -21,6 +21,8 @@ const restartMsMax = 30_000;
 const silenceMsMax = 30_000;
 /** How long a stopping server waits for the last upload. */
 const finishMsMax = 2000;
+/** A bucket that is down must not keep a group from being removed for ever. */
+const removalWaitMsMax = 60_000;
 const noUploader =
   'no uploader reports: the metadata group has no leader, its leader lacks the option archive, ' +
   "or the uploader cannot start (see that server's log)";
@@ -34,6 +36,8 @@ export class ArchiveRole {
   #restartMs = 0;
   /** Why the job has ended, and how often in a row. */
   #failure: { readonly reason: string; readonly count: number } | undefined;
+  /** By group: since when its removal waits for the archive. */
+  readonly #removalAskedMs = new Map<number, number>();
   #job: Promise<void> | undefined;
   #cancelTicks: (() => void) | undefined;
 
@@ -47,6 +51,16 @@ export class ArchiveRole {
     const reported = nowMs - this.#heardMs > silenceMsMax ? noUploader : this.#status?.problem;
     const problem = this.#failure?.reason ?? reported;
     return { status: this.#status, lagMs: nowMs - this.#archivedMs, problem };
+  }
+
+  /** Whether an empty group has waited long enough for the end of its log to be archived. */
+  mayRemove(group: number): boolean {
+    const nowMs = this.#options.clock.monotonicMs();
+    const askedMs = this.#removalAskedMs.get(group) ?? nowMs;
+    this.#removalAskedMs.set(group, askedMs);
+    // An earlier report may be from before the group had slots.
+    const isArchived = this.#heardMs > askedMs && this.#status?.idleGroups?.includes(group);
+    return isArchived === true || nowMs - askedMs >= removalWaitMsMax;
   }
 
   start(): void {

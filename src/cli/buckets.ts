@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import { basename, join } from 'node:path';
 import { filesOf } from '../backups/index.js';
 import { DirectoryError } from '../disk/index.js';
-import { bucketAddressOf } from '../options/index.js';
+import { bucketAddressOf, lacksKeyFile, noKeyFileText } from '../options/index.js';
 import type * as Remote from '../remote-backups/index.js';
 import type { ArgumentsOf } from './arguments.js';
 import { checkFreeSpace, fullDiskError } from './disk-error.js';
@@ -51,7 +51,10 @@ async function openTarget({ to, encryptTo }: EncryptionArguments & { readonly to
     throw new UsageError('--encrypt-to works only with --to s3://bucket/path');
   }
   const bucket = await openBucket(to);
-  return { ...bucket, encrypt: bucket.remote.encryptor(encryptTo ?? []) };
+  // This comes first, because its error for a key that is not valid is more precise.
+  const encrypt = bucket.remote.encryptor(encryptTo ?? []);
+  if (lacksKeyFile(encryptTo ?? [])) throw new UsageError(`In --encrypt-to, ${noKeyFileText}`);
+  return { ...bucket, encrypt };
 }
 
 /** Checks `to` before the work begins, and returns what uploads to it, unless it is local. */

@@ -42,7 +42,12 @@ export function statusText(status: ClusterStatus | Diagnosis): string {
   return `${lines.join('\n')}\n${problems === '' ? '' : `\n${problems}`}`;
 }
 
-function archiveLine({ from, until, lagSeconds, gaps }: Required<Diagnosis>['archive']): string {
+function archiveLine(archive: Required<Diagnosis>['archive']): string {
+  const { from, until, lagSeconds, gaps, isRangeUnknown, error } = archive;
+  if (isRangeUnknown) {
+    const cause = error?.replace(/\.$/, '') ?? 'the servers have not read it yet';
+    return `What the archive can restore is unknown: ${cause}.`;
+  }
   if (from === undefined) return 'The archive has nothing to restore yet.';
   return `The archive reaches from ${from} to ${until} (lag ${lagSeconds} s, gaps: ${gaps}).`;
 }

@@ -4,6 +4,11 @@ import type { BulkChange, RecordPlace } from '../../sqlite-sm/internal.js';
 
 export interface HistoryEvent extends BulkChange, RecordPlace {
   readonly stamp: number;
+  /**
+   * In a two-phase commit, whose record runs a whole batch: the place of its part in this group.
+   * Releases before 0.24.0 do not record it.
+   */
+  readonly placeInBatch?: number;
 }
 
 export interface GroupEvents {
@@ -26,19 +31,19 @@ export interface ClusterEvent extends BulkChange {
 /** Groups flush separately, and one of them may have to elect a leader first. */
 const spreadMsMax = 5000;
 
-export function idOf({ group, index, position }: EventPart): string {
+export function idOf({ group, index, position }: RecordPlace & { readonly group: number }): string {
   return position === 0 ? `${group}-${index}` : `${group}-${index}-${position}`;
 }
 
 /** Oldest first, without those that changed nothing. Replicas may report the same part. */
 export function clusterEvents(histories: readonly GroupEvents[]): ClusterEvent[] {
-  const distinct = new Map<string, EventPart>();
-  for (const { group, events } of histories) {
-    for (const event of events) distinct.set(JSON.stringify([group, event]), { ...event, group });
-  }
-  const parts = [...distinct.values()].sort(
+  const parts = distinctParts(histories).sort(
     (a, b) =>
-      a.stamp - b.stamp || a.group - b.group || a.index - b.index || a.position - b.position,
+      a.stamp - b.stamp ||
+      a.group - b.group ||
+      a.index - b.index ||
+      a.position - b.position ||
+      (a.placeInBatch ?? 0) - (b.placeInBatch ?? 0),
   );
   const merged: EventPart[][] = [];
   for (const part of parts) {
@@ -47,6 +52,23 @@ export function clusterEvents(histories: readonly GroupEvents[]): ClusterEvent[]
     else others.push(part);
   }
   return merged.map(eventOf).filter(({ keyCount, names }) => keyCount + names.length > 0);
+}
+
+/** Replicas of an earlier release report the same part without its place in the batch. */
+function distinctParts(histories: readonly GroupEvents[]): EventPart[] {
+  const reports = new Map<string, Map<number | undefined, EventPart>>();
+  for (const { group, events } of histories) {
+    for (const event of events) {
+      const { placeInBatch, ...rest } = event;
+      const key = JSON.stringify([group, rest]);
+      const byPlace = reports.get(key) ?? new Map<number | undefined, EventPart>();
+      reports.set(key, byPlace.set(placeInBatch, { ...event, group }));
+    }
+  }
+  return [...reports.values()].flatMap((byPlace) => {
+    if (byPlace.size > 1) byPlace.delete(undefined);
+    return [...byPlace.values()];
+  });
 }
 
 function belongsTo(part: EventPart, others: readonly EventPart[]): boolean {

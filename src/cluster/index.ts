@@ -42,7 +42,13 @@ export {
   type StateDifference,
   toleranceText,
 } from './health.js';
-export { type ClusterEvent, clusterEvents, type HistoryEvent, idOf } from './history-events.js';
+export {
+  type ClusterEvent,
+  clusterEvents,
+  type GroupEvents,
+  type HistoryEvent,
+  idOf,
+} from './history-events.js';
 export { earliestCommonMs, type HistoryStart } from './history-start.js';
 export {
   askIntroduction,

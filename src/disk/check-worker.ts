@@ -1,7 +1,6 @@
 // The program of the thread that checks snapshots (`check-thread.ts`).
 
 import fs from 'node:fs';
-import os from 'node:os';
 import { parentPort } from 'node:worker_threads';
 import {
   FatalMachineError,
@@ -10,10 +9,10 @@ import {
   snapshotPath,
 } from '../../sqlite-sm/storage/disk/index.js';
 import { takeBackgroundPriority } from './background-priority.js';
+import { availableMemoryBytes } from './cgroup.js';
 import type { CheckRequest, CheckResult } from './check-thread.js';
-import { unlessHidden } from './files.js';
 
-const memoryBytes = Math.min(os.totalmem(), unlessHidden(process.constrainedMemory) || Infinity);
+const memoryBytes = availableMemoryBytes();
 /**
  * A larger file may leave the page cache before SQLite's check has read it backwards, because the
  * server's other files and other programs need the memory. A check of seconds then takes a minute.

@@ -1,6 +1,7 @@
 // Files, locks and free space of a server, and the thread that has the databases of its replicas.
 
 export { bootId } from './boot-id.js';
+export { availableMemoryBytes, cgroupCores } from './cgroup.js';
 export { checkInThread } from './check-thread.js';
 export { DirectoryError } from './directory-error.js';
 export { lockDirectory, lockForReading } from './directory-lock.js';

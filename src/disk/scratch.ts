@@ -34,13 +34,22 @@ const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 export function makeScratch({ parent, purpose, heedsSignals }: ScratchOptions): Scratch {
   fs.mkdirSync(parent, { recursive: true });
   removeAbandoned(parent);
-  const path = fs.mkdtempSync(join(parent, `.holt-${purpose}-`));
-  const unlock = lockDirectory(path);
+  // Under its final name, another command would take it for abandoned until it is locked.
+  const unlocked = fs.mkdtempSync(join(parent, '.holt-new-'));
+  const path = join(parent, `.holt-${purpose}-${unlocked.slice(-6)}`);
+  let unlock: () => void;
+  try {
+    unlock = lockDirectory(unlocked);
+    fs.renameSync(unlocked, path);
+  } catch (error) {
+    removeDirectory(unlocked);
+    throw error;
+  }
   function remove(): void {
     for (const signal of signals) process.off(signal, onSignal);
     process.off('exit', remove);
     unlock();
-    fs.rmSync(path, { recursive: true, force: true });
+    removeDirectory(path);
   }
   function onSignal(signal: NodeJS.Signals): void {
     remove();
@@ -56,9 +65,14 @@ function removeAbandoned(parent: string): void {
   for (const name of fs.readdirSync(parent)) {
     const path = join(parent, name);
     if (!scratchName.test(name) || !isAbandoned(path)) continue;
-    fs.rmSync(path, { recursive: true, force: true });
+    removeDirectory(path);
     process.stderr.write(`removed "${path}", which an interrupted command had left\n`);
   }
+}
+
+/** Another command may create the lock file again meanwhile, to see whether it is abandoned. */
+function removeDirectory(path: string): void {
+  fs.rmSync(path, { recursive: true, force: true, maxRetries: 5, retryDelay: 10 });
 }
 
 function isAbandoned(path: string): boolean {

@@ -97,6 +97,8 @@ export interface ControllerOptions {
   readonly replaceAfterMs: () => number;
   /** Whether leaders are spread over servers and threads. */
   readonly balancesLeaders: () => boolean;
+  /** Whether the archive, if there is one, no longer needs this empty group. */
+  readonly mayRemoveGroup?: ((group: number) => boolean) | undefined;
   /** Writes what the controller does to the server's log. */
   readonly onInfo: (fields: object, text: string) => void;
 }
@@ -227,6 +229,7 @@ export class MetadataController {
       reports: hub.reports,
       isUp: (serverNumber) => hub.isUp(serverNumber),
       isDiskLow: (serverNumber) => hub.isDiskLow(serverNumber),
+      mayRemove: this.#options.mayRemoveGroup,
       threadGroups: (serverNumber) => (mayExchange ? hub.threadGroups(serverNumber) : []),
     };
   }

@@ -1,5 +1,5 @@
 // When a group that is being removed may go: no slot and no move may be left with it, in either
-// direction, and no event of a change feed. A pure function of the metadata and the reports.
+// direction, no event of a change feed, and no log that is still to be archived.
 
 import { slotsIn } from '../../sqlite-sm/internal.js';
 import type { GroupRecord } from '../cluster/index.js';
@@ -22,7 +22,8 @@ function mayGo(record: GroupRecord, state: MetadataState, observed: Observed): b
   return (
     isAtRest(record, others, observed) &&
     ownAll(others, observed) &&
-    !others.some((other) => mayAsk(other, group, state, observed))
+    !others.some((other) => mayAsk(other, group, state, observed)) &&
+    (observed.mayRemove?.(group) ?? true)
   );
 }
 

@@ -59,6 +59,8 @@ export interface MetadataConfig {
   readonly replaceAfterMs?: () => number;
   /** Whether leaders are spread over servers and threads, which is the default. */
   readonly balancesLeaders?: () => boolean;
+  /** Whether the archive, if there is one, no longer needs this empty group. */
+  readonly mayRemoveGroup?: ((group: number) => boolean) | undefined;
   readonly effects: RaftEffects;
 }
 
@@ -270,6 +272,7 @@ export class Metadata {
       newReplicaId: () => this.#effects.chance.bytes(20).toString('hex'),
       replaceAfterMs: this.#config.replaceAfterMs ?? (() => 0),
       balancesLeaders: this.#config.balancesLeaders ?? (() => true),
+      mayRemoveGroup: this.#config.mayRemoveGroup,
       onInfo: (fields, text) => log.info(fields, text),
     });
     this.#link = this.#openLink();

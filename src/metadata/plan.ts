@@ -22,6 +22,8 @@ export interface Observed {
   /** Whether the server is below `min-free-disk`, so that it refuses writes as a leader. */
   readonly isDiskLow?: (serverNumber: number) => boolean;
   readonly threadGroups?: (serverNumber: number) => ThreadGroups;
+  /** Whether the archive no longer needs this empty group. The first question begins a wait. */
+  readonly mayRemove?: ((group: number) => boolean) | undefined;
 }
 
 /** The steps for the groups, at most one for each. */

@@ -11,7 +11,9 @@ import { isFoundingPermitted } from '../config/index.js';
 import type { ClusterProxy, ProcessFacts, ServerContext } from '../frontend/index.js';
 import { type ClusterStatus, isInReplacement } from '../metadata/index.js';
 import {
+  commonOptionsOf,
   exposedHost,
+  lacksKeyFile,
   optionsWithAddresses,
   parseBind,
   type ServerOptions,
@@ -204,6 +206,8 @@ export class Monitor {
       disk: { ...vitals.disk, isLow: vitals.disk.isLow || replicas.isDiskLow },
       ...(isFoundingPermitted(settings) && { mayFound: true }),
       ...(addressOptions.length > 0 && { addressOptions }),
+      ...(lacksKeyFile(settings.backupEncryptTo.match(/\S+/g) ?? []) && { lacksKeyFile: true }),
+      commonOptions: commonOptionsOf(settings),
     };
   }
 

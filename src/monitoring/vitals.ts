@@ -72,6 +72,10 @@ export interface Vitals {
   readonly mayFound?: true;
   /** Options that take a path, but were given an address. Left out when there are none. */
   readonly addressOptions?: readonly string[];
+  /** No key of `backup-encrypt-to` is of a kind that Holt can decrypt with. */
+  readonly lacksKeyFile?: true;
+  /** Those that should be equal on all servers, by name. Left out by releases before 0.24.0. */
+  readonly commonOptions?: Readonly<Record<string, string>>;
   readonly replicas: readonly ReplicaVitals[];
   /** The newest ones of all its ports, first. */
   readonly slowCommands: readonly SlowCommand[];

@@ -12,16 +12,16 @@ import {
 
 const unfinished = /\.tmp-[0-9a-f]{16}$/;
 
-/** An object is refused if its file system, with this device number, has less free space. */
-export type ReserveBytes = (key: string, device: number) => number;
+/** Rejects if the object should not be written into this directory, which exists. */
+export type SpaceCheck = (key: string, directory: string) => Promise<void>;
 
 /** It has no exclusive writes. A prefix is empty or ends with a slash. */
 export class DirectoryStore implements ObjectStore {
   readonly #root: string;
-  readonly #reserveBytes: ReserveBytes;
+  readonly #checkSpace: SpaceCheck;
 
-  constructor(root: string, reserveBytes: ReserveBytes = () => 0) {
-    this.#reserveBytes = reserveBytes;
+  constructor(root: string, checkSpace: SpaceCheck = async () => {}) {
+    this.#checkSpace = checkSpace;
     this.#root = root;
   }
 
@@ -68,14 +68,6 @@ export class DirectoryStore implements ObjectStore {
     for await (const { key } of this.#files(prefix)) {
       if (unfinished.test(key) && matches(key.replace(unfinished, ''))) await this.remove(key);
     }
-  }
-
-  async #checkSpace(key: string, directory: string): Promise<void> {
-    const reserved = this.#reserveBytes(key, (await fs.promises.stat(directory)).dev);
-    const { bavail, bsize, blocks } = await fs.promises.statfs(directory);
-    // Some network file systems report no size.
-    if (blocks === 0 || bavail * bsize >= reserved) return;
-    throw new Error(`its disk must keep ${Math.ceil(reserved / 2 ** 20)} MiB free (min-free-disk)`);
   }
 
   async *#files(prefix: string): AsyncIterable<StoredObject> {

@@ -3,7 +3,7 @@
 //
 // This folder imports nothing else of Holt, and is never loaded in a server's process.
 
-export { DirectoryStore, type ReserveBytes } from './directory-store.js';
+export { DirectoryStore, type SpaceCheck } from './directory-store.js';
 export { type Cipher, compress, decompress, decryptor, encryptor } from './encoding.js';
 export { Lease } from './lease.js';
 export { ageExports, s3Exports } from './libraries.js';

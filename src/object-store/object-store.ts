@@ -25,7 +25,11 @@ export interface ObjectStore {
   /** The object appears completely or not at all. */
   put(key: string, chunks: Chunks, options?: PutOptions): Promise<void>;
   get(key: string): AsyncIterable<Uint8Array>;
-  list(prefix: string): AsyncIterable<StoredObject>;
+  /**
+   * Keys up to `after` may be left out. That saves time in a versioned bucket, where a listing has
+   * to pass over the delete marker of every object that was ever deleted.
+   */
+  list(prefix: string, after?: string): AsyncIterable<StoredObject>;
   /** The names of the folders directly below `prefix`, which is empty or ends with a slash. */
   folders(prefix: string): Promise<string[]>;
   /** Succeeds also if the object does not exist. */

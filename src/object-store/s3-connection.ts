@@ -21,6 +21,8 @@ export type Request<Result> = (
 
 interface SdkError extends NodeJS.ErrnoException {
   readonly $metadata?: { readonly httpStatusCode?: number; readonly clockSkewCorrected?: true };
+  readonly $response?: { readonly headers?: Readonly<Record<string, string>> };
+  readonly Region?: string;
 }
 
 const attemptsDefault = 10;
@@ -28,6 +30,12 @@ const timeoutsMax = 3;
 const backoffMsMax = 20_000;
 const slowestBytesPerMs = 16;
 const timerMsMax = 2 ** 31 - 1;
+const redirectsMax = 2;
+/**
+ * Node.js gives each address of a host but the last only 250 ms. A distant endpoint whose last
+ * address is IPv6 could then never be reached from a host that has only IPv4.
+ */
+const agentOptions = { autoSelectFamilyAttemptTimeout: 2500 };
 
 const staleCredentials = /^(ExpiredToken|InvalidToken|TokenRefreshRequired|InvalidAccessKeyId)/;
 const temporary = /^(RequestTimeout|BadDigest|IncompleteBody|ConditionalRequest|XAmzContentSHA256)/;
@@ -37,7 +45,7 @@ export function statusOf(error: unknown): number | undefined {
 }
 
 export class S3Connection {
-  readonly #config: S3ClientConfig;
+  #config: S3ClientConfig;
   readonly #timing: Timing;
   readonly #attempts: number;
   readonly #secrets = new Set<string>();
@@ -62,14 +70,18 @@ export class S3Connection {
       env.AWS_REGION || env.AWS_DEFAULT_REGION || (await found.region().catch(() => 'us-east-1'));
     const config = {
       region,
-      followRegionRedirects: true,
       ...(endpoint && { endpoint, forcePathStyle: env.AWS_S3_FORCE_PATH_STYLE !== 'false' }),
       // Many providers reject the SDK's default checksums. Uploads have Content-MD5 instead.
       requestChecksumCalculation: 'WHEN_REQUIRED',
       responseChecksumValidation: 'WHEN_REQUIRED',
       expectContinueHeader: false,
       maxAttempts: 1,
-      requestHandler: { connectionTimeout: timing.idleMs / 4, socketTimeout: timing.idleMs },
+      requestHandler: {
+        connectionTimeout: timing.idleMs / 4,
+        socketTimeout: timing.idleMs,
+        httpAgent: agentOptions,
+        httpsAgent: agentOptions,
+      },
       // A new client reads the credentials file again.
       ignoreCache: true,
     } as const;
@@ -92,13 +104,20 @@ export class S3Connection {
   ): Promise<Result> {
     const { idleMs, backoffMs } = this.#timing;
     const deadlineMs = Math.min(2 * idleMs + byteLength / slowestBytesPerMs, timerMsMax);
-    let [timeouts, renewals] = [0, 0];
+    let [timeouts, renewals, redirects] = [0, 0, 0];
     for (let attempt = 1; ; attempt += 1) {
+      const { region } = this.#config;
       try {
         return await this.#attempt(request, deadlineMs);
       } catch (caught) {
         if (caught instanceof ObjectStoreError) throw caught;
         const error = caught as SdkError;
+        const bucketRegion = regionNamedBy(error);
+        if (bucketRegion !== undefined && bucketRegion !== region && redirects++ < redirectsMax) {
+          this.#moveTo(bucketRegion);
+          attempt -= 1;
+          continue;
+        }
         let isRetried = this.#hadCredentials && isTemporary(error);
         if (isTimeout(error)) isRetried &&= ++timeouts < timeoutsMax;
         // The response to HEAD has no body, and so no error code.
@@ -111,6 +130,13 @@ export class S3Connection {
       }
       await sleep(Math.min(backoffMs * 2 ** (attempt - 1), backoffMsMax) * (0.5 + Math.random()));
     }
+  }
+
+  /** For all later requests. The SDK would send each of them twice, with its body. */
+  #moveTo(region: string): void {
+    if (region === this.#config.region) return;
+    this.#config = { ...this.#config, region };
+    this.#client = this.#newClient();
   }
 
   #newClient(): S3Client {
@@ -157,6 +183,14 @@ export class S3Connection {
         `${attempts > 1 ? ` after ${attempts} attempts` : ''}: ${reason.slice(0, 500)}`,
     );
   }
+}
+
+/** The region of the bucket, if the request may have failed because it was meant for another. */
+function regionNamedBy(error: SdkError): string | undefined {
+  if (![301, 307, 400].includes(statusOf(error) ?? 0)) return undefined;
+  const region = error.$response?.headers?.['x-amz-bucket-region'] ?? error.Region;
+  // It becomes part of a host name.
+  return region !== undefined && /^[a-z0-9-]{1,63}$/i.test(region) ? region : undefined;
 }
 
 /** The SDK also gives this name to a connection that was reset. */

@@ -1,7 +1,7 @@
 // A bucket of an S3-compatible service.
 
 import { createHash, randomUUID } from 'node:crypto';
-import type { PutObjectCommand } from '@aws-sdk/client-s3';
+import type { ListObjectsV2Request, PutObjectCommand } from '@aws-sdk/client-s3';
 import { loadS3 } from './libraries.js';
 import {
   type Chunks,
@@ -14,8 +14,11 @@ import { mapConcurrently, partsOf } from './parts.js';
 import { type Request, S3Connection, statusOf, type Timing } from './s3-connection.js';
 
 const partBytesMin = 8 * 1024 * 1024;
-/** S3 allows 10,000. The rest is for an object that is larger than expected. */
-const partsPlanned = 9000;
+/**
+ * S3 allows 10,000, but Scaleway only 1,000. The rest is for an object that is larger than
+ * expected.
+ */
+const partsPlanned = 900;
 const bytesInFlight = 4 * partBytesMin;
 /** Metadata that identifies the call of `put` which wrote an object. */
 const writerField = 'holt-writer';
@@ -89,8 +92,8 @@ class S3Store implements ObjectStore {
     }
   }
 
-  async *list(prefix: string): AsyncIterable<StoredObject> {
-    for await (const { Contents = [] } of this.#pages(prefix)) {
+  async *list(prefix: string, after?: string): AsyncIterable<StoredObject> {
+    for await (const { Contents = [] } of this.#pages(prefix, { StartAfter: after })) {
       for (const { Key, Size = 0, LastModified } of Contents) {
         // Consoles create such objects to represent folders.
         if (Key!.endsWith('/')) continue;
@@ -101,7 +104,7 @@ class S3Store implements ObjectStore {
 
   async folders(prefix: string): Promise<string[]> {
     const names: string[] = [];
-    for await (const { CommonPrefixes = [] } of this.#pages(prefix, '/')) {
+    for await (const { CommonPrefixes = [] } of this.#pages(prefix, { Delimiter: '/' })) {
       for (const { Prefix } of CommonPrefixes) {
         names.push(Prefix!.slice(prefix.length).replace(/\/$/, ''));
       }
@@ -109,10 +112,10 @@ class S3Store implements ObjectStore {
     return names;
   }
 
-  async *#pages(prefix: string, Delimiter?: string) {
+  async *#pages(prefix: string, limits: Pick<ListObjectsV2Request, 'Delimiter' | 'StartAfter'>) {
     const what = this.#what('list', prefix);
     for (let token: string | undefined; ; ) {
-      const input = { Bucket: this.#bucket, Prefix: prefix, Delimiter, ContinuationToken: token };
+      const input = { Bucket: this.#bucket, Prefix: prefix, ...limits, ContinuationToken: token };
       const page = await this.#connection.send(what, (client, options) =>
         client.send(new this.#sdk.ListObjectsV2Command(input), options),
       );
@@ -143,7 +146,10 @@ class S3Store implements ObjectStore {
     for (;;) {
       const input = { Bucket: this.#bucket, Prefix: prefix, KeyMarker, UploadIdMarker };
       const page = await this.#connection.send(what, (client, options) =>
-        unless([404, 501], client.send(new this.#sdk.ListMultipartUploadsCommand(input), options)),
+        client.send(new this.#sdk.ListMultipartUploadsCommand(input), options).catch((error) => {
+          if (statusOf(error) !== 404 && !isNotImplemented(error)) throw error;
+          return undefined;
+        }),
       );
       for (const { Key, UploadId } of page?.Uploads ?? []) {
         if (matches(Key!)) await this.#abort(Key!, UploadId);
@@ -212,7 +218,7 @@ class S3Store implements ObjectStore {
       try {
         await request(client, options, write.isExclusive ? { IfNoneMatch: '*' } : {});
       } catch (error) {
-        if (statusOf(error) === 501 && write.isExclusive) await request(client, options, {});
+        if (isNotImplemented(error) && write.isExclusive) await request(client, options, {});
         else if (statusOf(error) !== 412) throw error;
         else if (!(await isDone())) throw exists();
       }
@@ -271,6 +277,11 @@ function addHeader(command: PutObjectCommand, name: string, value: string): void
     },
     { step: 'build' },
   );
+}
+
+/** Alibaba OSS says so with the status 400. */
+function isNotImplemented(error: unknown): boolean {
+  return statusOf(error) === 501 || (error as Error).name === 'NotImplemented';
 }
 
 function bodyOf(Body: Buffer) {

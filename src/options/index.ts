@@ -1,6 +1,7 @@
 // The options that an operator sets, and the addresses in them.
 
 export { type Address, addressText, parseAddress } from './address.js';
+export { lacksKeyFile, noKeyFileText } from './age-keys.js';
 export {
   type BindAddress,
   exposedHost,
@@ -8,6 +9,7 @@ export {
   networkOn,
   parseBind,
 } from './bind-addresses.js';
+export { commonOptionNames, commonOptionsOf } from './common-options.js';
 export { parseDuration } from './duration.js';
 export { canonicalHost, isLoopback, isUnspecified, parseHost } from './host.js';
 export { limits } from './limits.js';

@@ -48,7 +48,9 @@ export async function openBackup(store: ObjectStore, prefix: string): Promise<Re
       throw damage(store, key, 'is not in the manifest');
     }
   }
-  for (const key of unseen.keys()) throw damage(store, key, 'is missing');
+  for (const key of unseen.keys()) {
+    await explainLoss({ store, prefix }, damage(store, key, 'is missing'));
+  }
   return { store, prefix, manifest };
 }
 
@@ -70,7 +72,20 @@ async function describe(store: ObjectStore, prefix: string): Promise<string> {
 
 /** Compares each object with its checksum, which needs no private key. */
 export async function checkObjects(backup: RemoteBackup, onBytes: OnBytes): Promise<void> {
-  for (const file of backup.manifest.files) await checkObject(backup, file, onBytes);
+  for (const file of backup.manifest.files) {
+    await checkObject(backup, file, onBytes).catch((error) => explainLoss(backup, error));
+  }
+}
+
+/** A schedule deletes its old backups, whoever is reading them. That is no damage. */
+async function explainLoss(
+  { store, prefix }: Pick<RemoteBackup, 'prefix' | 'store'>,
+  error: unknown,
+): Promise<never> {
+  const isLoss = error instanceof ObjectStoreError && ['damaged', 'missing'].includes(error.code);
+  if (!isLoss || (await readManifest(store, prefix)) !== undefined) throw error;
+  const text = `"${store.urlOf(prefix)}" was deleted while it was read, probably by backup-keep`;
+  throw new ObjectStoreError('missing', `${text}. Use a newer backup`);
 }
 
 /** `decrypt` is required for an encrypted backup. `onBytes` counts the bytes of the files. */
@@ -101,7 +116,9 @@ export async function downloadBackup(
     }
     const path = join(directory, file.path);
     fs.mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-    await fs.promises.writeFile(path, decoded(), { flag: 'wx', mode: 0o600 });
+    await fs.promises
+      .writeFile(path, decoded(), { flag: 'wx', mode: 0o600 })
+      .catch((error) => explainLoss(backup, error));
   }
 }
 

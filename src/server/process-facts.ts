@@ -10,7 +10,6 @@ import { nodeClock } from '../../raft/internal.js';
 import type { MemoryBudget } from '../../sqlite-sm/internal.js';
 import { unlessHidden } from '../disk/index.js';
 import type { ProcessFacts } from '../frontend/index.js';
-import { cgroupMemoryBytes } from './cgroup.js';
 
 /** The sources of memory figures. Each may throw. */
 export interface MemorySources {
@@ -37,12 +36,6 @@ export function memoryBytes(sources: MemorySources): number {
 
 export function residentBytes(sources: Omit<MemorySources, 'status'>): number {
   return unlessHidden(sources.residentBytes) ?? sources.peakBytes();
-}
-
-/** The memory that this process may use. */
-export function availableMemoryBytes(): number {
-  const reportedBytes = unlessHidden(() => process.constrainedMemory());
-  return Math.min(os.totalmem(), cgroupMemoryBytes('/', reportedBytes));
 }
 
 /**

@@ -11,10 +11,9 @@ import {
   ownMember,
   serverOf,
 } from '../datadir/index.js';
-import { bootId } from '../disk/index.js';
+import { availableMemoryBytes, bootId } from '../disk/index.js';
 import type { ProcessFacts } from '../frontend/index.js';
 import type { ServerOptions } from '../options/index.js';
-import { availableMemoryBytes } from './process-facts.js';
 import type { ReplicaConfig } from './replica/replica-config.js';
 
 /** The metadata is small and seldom written, so its log can be shorter than that of a group. */

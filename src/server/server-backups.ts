@@ -26,7 +26,9 @@ import { metadataMember } from '../metadata/index.js';
 import {
   bucketAddressOf,
   isBackupLocation,
+  lacksKeyFile,
   looksLikeAddress,
+  noKeyFileText,
   notABackupLocationText,
   resolveUnlessAddress,
   type ServerOptions,
@@ -96,6 +98,10 @@ export class ServerBackups {
       throw new DirectoryError(notABackupLocationText('Option archive'));
     }
     checkEncryption(options);
+    // No reason to stay down: clients need the server, and the program `age` can still decrypt.
+    if (lacksKeyFile(options.backupEncryptTo.match(/\S+/g) ?? [])) {
+      log.error(`backups cannot be restored: in backup-encrypt-to, ${noKeyFileText}`);
+    }
     if (backupEvery === 0 && (backupDir !== '' || backupHook !== '')) {
       log.warn('no backups are taken: set the option backup-every');
     }
@@ -142,6 +148,11 @@ export class ServerBackups {
   /** Undefined without an archive. */
   get archiveFacts(): ArchiveFacts | undefined {
     return this.#archive?.facts;
+  }
+
+  /** For the leader of the metadata group, about a group that has nothing left. */
+  mayRemoveGroup(group: number): boolean {
+    return this.#archive?.mayRemove(group) ?? true;
   }
 
   start(host: BackupHost): void {

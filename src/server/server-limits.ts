@@ -3,12 +3,11 @@
 import { availableParallelism } from 'node:os';
 import { nodeClock, nodeDescriptors, nodeTimers } from '../../raft/internal.js';
 import { trimAllocator } from '../../sqlite-sm/internal.js';
-import { collectGarbage } from '../disk/index.js';
+import { availableMemoryBytes, cgroupCores, collectGarbage } from '../disk/index.js';
 import { type Logger, memoryBudget } from '../group/index.js';
 import { memoryShares, memorySharesOf, type ServerOptions } from '../options/index.js';
-import { cgroupCores } from './cgroup.js';
 import { MemoryRelease } from './memory-release.js';
-import { availableMemoryBytes, memoryBytes, ownMemory } from './process-facts.js';
+import { memoryBytes, ownMemory } from './process-facts.js';
 import { automaticThreads, bytesOfWorker, bytesOfWorkers } from './threads/placement.js';
 
 /** The most since the start, because a worker keeps its memory when its group is removed. */

@@ -405,6 +405,7 @@ export class Server {
         secret: options.busSecret,
         raft: metadataOptions(options),
         replaceAfterMs: () => this.#settings.replaceAfter * 1000,
+        mayRemoveGroup: (group) => backups.mayRemoveGroup(group),
         balancesLeaders: () => this.#settings.balanceLeaders === 'yes',
         effects: { ...nodeEffects, network, watchdog: this.#threads?.watchdog ?? this.#watchdog },
       },

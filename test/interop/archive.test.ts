@@ -61,6 +61,20 @@ describe('An archive in a directory', () => {
     assert.deepEqual(await client.call('FT._LIST'), ['books']);
   });
 
+  it('tells an undo how to find the same state again', async () => {
+    const undo = ['undo', '--from', archive, '--yes', '--match', 'a', '--replace', ...connect];
+    for (const [until, again] of [
+      [['--until', '1ms'], /again with --until 20\S+Z instead of --until 1ms$/m],
+      [[], /again with --until 20\S+Z$/m],
+      [['--until', 'before:last'], /again with --until before:\d\S+ instead of/],
+    ] as const) {
+      await client.call('SET', 'a', 1);
+      await archiveReaches(cluster.server(1));
+      await client.call('SET', 'a', 'changed');
+      assert.match(await holtExits(0, [...undo, ...until]), again);
+    }
+  });
+
   it('gives a new cluster with the data and the password', async () => {
     const { basePort, baseAddress } = cluster.server(1);
     await archiveReaches(cluster.server(1));
@@ -112,5 +126,20 @@ describe('An archive in a directory', () => {
     });
     assert.equal((await archiveReaches(cluster.server(2))).get('archive_gaps'), '0');
     assert.match(await holtExits(0, ['verify', path]), /(.*matching base backups: [1-9]\n){4}/);
+  });
+
+  it('has no gap after a group is removed, and warns of one if it fails [slow]', async () => {
+    const path = join(directory, 'spread-archive');
+    const scale = (...words: string[]) =>
+      holtExits(0, ['cluster', 'scale', ...words, '--connect', cluster.server(1).baseAddress]);
+    assert.doesNotMatch(await scale('--groups', '3', '--yes'), /WARNING: the archive/);
+    await client.call('SET', 'later', 1);
+    assert.equal((await archiveReaches(cluster.server(1))).get('archive_gaps'), '0');
+    assert.doesNotMatch(await holtExits(0, ['history', '--from', path]), /gap/i);
+    fs.renameSync(path, `${path}-away`);
+    fs.writeFileSync(path, '');
+    await client.call('SET', 'later', 2);
+    await archiveShows(cluster.server(1), 'archive_last_error', (text) => text !== '');
+    assert.match(await scale('--groups', '2', '--dry-run'), /WARNING: the archive is failing/);
   });
 });

@@ -4,6 +4,8 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
+import http from 'node:http';
+import type { TcpNetConnectOpts } from 'node:net';
 import os from 'node:os';
 import { join } from 'node:path';
 import { type ObjectStore, openS3Store } from '../../src/object-store/index.js';
@@ -168,9 +170,58 @@ describe('Object storage', function () {
       };
       await assert.rejects(store.put('race', [small], { isExclusive: true }), { code: 'exists' });
       assert.equal(String(await bytesOf(store.get('race'))), 'first');
-      proxy.fault = (_, headers) => 'if-none-match' in headers && s3Error(501, 'NotImplemented');
-      await store.put('plain', [small], { isExclusive: true });
-      assert.deepEqual(await bytesOf(store.get('plain')), small);
+      for (const status of [501, 400]) {
+        const refusal = s3Error(status, 'NotImplemented');
+        proxy.fault = (_, headers) => 'if-none-match' in headers && refusal;
+        await store.put(`plain-${status}`, [small], { isExclusive: true });
+        assert.deepEqual(await bytesOf(store.get(`plain-${status}`)), small);
+      }
+    });
+
+    it('plans for fewer than 1,000 parts', async () => {
+      const sizes: number[] = [];
+      proxy.fault = (line, headers) => {
+        if (line.includes('partNumber=1&')) sizes.push(Number(headers['content-length']));
+        return false;
+      };
+      const expectedBytes = 8_200_000_000;
+      await store.put('planned', [large], { expectedBytes });
+      assert(sizes.length === 1 && expectedBytes / sizes[0]! < 1000, `${sizes}`);
+    });
+
+    it('learns the region of its bucket once', async () => {
+      for (const status of [301, 400]) {
+        store = await open({ AWS_REGION: 'eu-west-1', AWS_MAX_ATTEMPTS: '1' });
+        let refusals = 0;
+        proxy.fault = (_, { authorization }) => {
+          if (authorization!.includes('/us-east-1/')) return false;
+          refusals += 1;
+          return { status, body: '', headers: { 'x-amz-bucket-region': 'us-east-1' } };
+        };
+        await store.put(`region-${status}`, [small], { isExclusive: true });
+        assert.deepEqual(await bytesOf(store.get(`region-${status}`)), small);
+        assert.equal(refusals, 1);
+      }
+    });
+
+    it('gives each address of the endpoint more than a second to connect', async () => {
+      const { createConnection } = http.Agent.prototype;
+      const timeouts: unknown[] = [];
+      http.Agent.prototype.createConnection = function (options, ...rest) {
+        timeouts.push((options as TcpNetConnectOpts).autoSelectFamilyAttemptTimeout);
+        return createConnection.call(this, options, ...rest);
+      };
+      await keys('none/').finally(() => {
+        http.Agent.prototype.createConnection = createConnection;
+      });
+      assert(timeouts.some((ms) => Number(ms) > 1000));
+    });
+
+    it('begins a listing where it is asked to', async () => {
+      for (const name of ['1', '2', '3']) await store.put(`after/${name}`, [small]);
+      const found: string[] = [];
+      for await (const { key } of store.list('after/', 'after/1')) found.push(key);
+      assert.deepEqual(found, ['after/2', 'after/3']);
     });
 
     it('does not take a web page for an empty bucket', async () => {

@@ -111,7 +111,7 @@ export type Fault =
   | 'lose'
   | 'cut'
   | 'stall'
-  | { readonly status: number; readonly body: string };
+  | { readonly status: number; readonly body: string; readonly headers?: http.OutgoingHttpHeaders };
 
 export function s3Error(status: number, code: string, message = 'injected'): Fault {
   return { status, body: `<Error><Code>${code}</Code><Message>${message}</Message></Error>` };
@@ -144,7 +144,8 @@ export class FaultProxy {
     const { method, url: path, headers } = request;
     const body = await buffer(request);
     const fault = await this.fault(`${method} ${path}`, headers);
-    if (typeof fault === 'object') return response.writeHead(fault.status).end(fault.body);
+    if (typeof fault === 'object')
+      return response.writeHead(fault.status, fault.headers).end(fault.body);
     if (fault === 'reset') return response.destroy();
     if (fault === 'hang') return undefined;
     if (fault === 'corrupt') body[0]! ^= 1;

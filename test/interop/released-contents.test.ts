@@ -20,7 +20,18 @@ import { runProgram } from './run-program.js';
 
 const fixtures = resolve(import.meta.dirname, '../../../test/released');
 const archives = process.env.HOLT_RELEASED ?? resolve(fixtures, '../../../shared/released');
-const commits = { '0.5.0': '5283fc3', '0.11.0': '8dd832a9', '0.14.3': '6087768e' };
+const commits = {
+  '0.5.0': '5283fc3',
+  '0.11.0': '8dd832a9',
+  '0.14.3': '6087768e',
+  '0.23.2': 'e87192ae',
+};
+/** What their files have besides the directories. These releases also have search indexes. */
+const copies: Record<string, readonly Copy[] | undefined> = {
+  '0.14.3': ['backup'],
+  '0.23.2': ['backup', 'archive'],
+};
+type Copy = 'backup' | 'archive';
 const script = "return redis.call('incrby', KEYS[1], ARGV[1])";
 /** One in each group. */
 const newKeys = ['{b}new', '{c}new', '{a}new'];
@@ -30,13 +41,14 @@ for (const [release, commit] of Object.entries(commits)) {
   if (process.env.HOLT_RELEASED === undefined && !fs.existsSync(folder)) continue;
   describe(`The directories of release ${release}`, function () {
     this.timeout(600_000);
-    releasedContents(release, folder, false);
+    releasedContents(release, folder, undefined);
   });
-  if (release !== '0.14.3') continue;
-  describe(`The servers restored from a backup of release ${release}`, function () {
-    this.timeout(600_000);
-    releasedContents(release, folder, true);
-  });
+  for (const copy of copies[release] ?? []) {
+    describe(`The servers restored from the ${copy} of release ${release}`, function () {
+      this.timeout(600_000);
+      releasedContents(release, folder, copy);
+    });
+  }
 }
 
 async function killedCluster(folder: string): Promise<ClusterUnderTest> {
@@ -53,30 +65,34 @@ async function killedCluster(folder: string): Promise<ClusterUnderTest> {
   return cluster;
 }
 
-async function restoredCluster(folder: string): Promise<ClusterUnderTest> {
+async function restoredCluster(folder: string, copy: Copy): Promise<ClusterUnderTest> {
   const parent = fs.mkdtempSync(join(os.tmpdir(), 'holt-interop-'));
-  const tar = await runProgram('tar', [
-    '-xJf',
-    join(folder, 'data.tar.xz'),
-    '-C',
-    parent,
-    'backup',
-  ]);
+  const tar = await runProgram('tar', ['-xJf', join(folder, 'data.tar.xz'), '-C', parent, copy]);
   assert.equal(tar.code, 0, tar.stderr);
   const ports = await freeBasePorts(3, 3);
   const servers = ports.flatMap((port) => ['--server', `127.0.0.1:${port}`]);
-  const from = join(parent, 'backup');
+  const from = join(parent, copy);
   const restored = await runHolt(['restore', '--from', from, '--dir', parent, ...servers]);
   assert.equal(restored.code, 0, restored.stderr);
   return ClusterUnderTest.existing(parent, ports, { groupCount: 3, serverArguments: patientReads });
 }
 
-function releasedContents(release: string, folder: string, isBackup: boolean): void {
+/** A restore tells the readers of a feed that events may be missing, with one more event. */
+function assertRestoredFeed(found: unknown, expected: unknown): void {
+  const [now, before] = [found, expected].map((each) => (each as unknown[]).at(-1) as unknown[]);
+  const [[, gap], groups, pending] = now!.slice(-3) as [[string, object], string[], unknown];
+  assert.equal(new Map(Object.entries(gap)).get(btoa('reason')), btoa('restored'));
+  const earlier = groups.map((text) => text.replace(/(?<='lag', ')\d+/, (lag) => `${+lag - 1}`));
+  assert.deepEqual([...now!.slice(0, -3), earlier, pending], before);
+  assert.deepEqual((found as unknown[]).slice(0, -1), (expected as unknown[]).slice(0, -1));
+}
+
+function releasedContents(release: string, folder: string, copy: Copy | undefined): void {
   let cluster: ClusterUnderTest;
   let client: RespConnection;
 
   before(async () => {
-    cluster = await (isBackup ? restoredCluster(folder) : killedCluster(folder));
+    cluster = await (copy ? restoredCluster(folder, copy) : killedCluster(folder));
     const options = ['--enable-debug-command', 'yes'];
     await Promise.all(cluster.servers.map((server) => server.start(options)));
     await Promise.all(cluster.groups.map((group) => cluster.leaderOf(group)));
@@ -92,15 +108,19 @@ function releasedContents(release: string, folder: string, isBackup: boolean): v
       const digests = cluster.servers.map((server) => digestOf(server.replica(group)));
       assert.equal(new Set(await Promise.all(digests)).size, 1, `group ${group}`);
     }
-    if (isBackup) return;
+    if (copy) return;
     assert.equal(cluster.logText().match(/"startedFrom":"live"/g)?.length, 6);
   });
 
   it('have all keys, and no others', async () => {
     const expected = readExpectedContents(join(folder, 'expected.json.gz'));
-    const found = await typedContentsOf(client, release === '0.14.3');
+    const found = await typedContentsOf(client, release in copies);
     assert.deepEqual(Object.keys(found).sort(), Object.keys(expected).sort());
-    for (const name of Object.keys(expected)) assert.deepEqual(found[name], expected[name], name);
+    for (const name of Object.keys(expected)) {
+      const isFeed = /^feed\d+$/.test(atob(name.split(':')[1]!));
+      if (copy && isFeed) assertRestoredFeed(found[name], expected[name]);
+      else assert.deepEqual(found[name], expected[name], name);
+    }
   });
 
   if (release === '0.11.0') {

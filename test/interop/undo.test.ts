@@ -123,6 +123,64 @@ describe('holt undo', () => {
     assert.deepEqual(await call('FT.SEARCH index @tag:{x} NOCONTENT'), [1, 'doc']);
   });
 
+  it('restores what a FLUSHALL has found of the writes in its own batch', async () => {
+    const clients = await Promise.all([1, 2, 3, 4, 5, 6].map(connect));
+    const keysOf = (at: number) => ['a', 'b', 'c'].map((tag) => `{${tag}}${at}`);
+    await call('SET earlier 1');
+    await Promise.all(
+      clients.map((each, at) =>
+        at === 4
+          ? each.command('FLUSHALL')
+          : each.command('MSET', ...keysOf(at).flatMap((key) => [key, '1'])),
+      ),
+    );
+    for (const each of clients) each.close();
+    await holt(0, 'undo', '--until', 'before:last', '--yes');
+    assert.equal(await call('DBSIZE'), 1 + 5 * 3);
+  });
+
+  it('says so if a FLUSHALL has found keys that the state before it lacks [slow]', async () => {
+    await call('SET a 1', 'MULTI', 'MSET b 1 c 1', 'FLUSHALL', 'EXEC');
+    const text = await holt(1, 'undo', '--until', 'before:last', '--yes');
+    assert.match(text, /restored 1 key.*LACKS 2 OF THE 3 KEYS/s);
+  });
+
+  it('names the stream of a feed, which it keeps [slow]', async () => {
+    await call('HOLT FEED CREATE changes PREFIX order:', 'SET order:1 a');
+    try {
+      await eventually('the event is delivered', async () => (await call('XLEN changes')) === 1);
+      await call('FLUSHALL');
+      await eventually('the flush is delivered', async () => (await call('EXISTS changes')) === 1);
+      const text = await holt(0, 'undo', '--until', 'before:last', '--dry-run');
+      assert.match(text, /keep 1 key of a change feed.*consumer groups.*\n +key "changes"/);
+      assert.doesNotMatch(text, /--replace/);
+    } finally {
+      await call('HOLT FEED DROP changes');
+    }
+  });
+
+  it('deletes nothing when a key could not be restored, or was evicted again', async () => {
+    await call(`RPUSH {a}old a ${large}`, 'SET small 1');
+    const past = await takePast();
+    await call('RENAME {a}old {a}new', 'DEL small');
+    const evictStaged: Intercept = async (commands, send) => {
+      if (has(commands, 'RPUSH')) {
+        for (const key of (await call('KEYS holt-undo-*')) as string[]) await call(`DEL ${key}`);
+      }
+      return send();
+    };
+    const lines = String(await undo(past, everything, { intercept: evictStaged }));
+    assert.match(lines, /old" of .*: its temporary key was evicted.*new" of .*: it is not deleted/);
+    const evictRestored: Intercept = async (commands, send) => {
+      const replies = await send();
+      if (has(commands, 'RENAMENX')) await call('DEL {a}old');
+      return replies;
+    };
+    assert.match(String(await undo(past, everything, { intercept: evictRestored })), /again/);
+    assert.equal(await call('LLEN {a}new'), 2);
+    assert.deepEqual(await undo(past, everything), ['restored 1 key', 'deleted 1 key']);
+  });
+
   it('takes keys from a backup, and asks at a terminal [slow]', async () => {
     const backup = join(cluster.directory, 'backup');
     await call('MSET a 1 b 2');

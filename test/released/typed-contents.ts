@@ -73,6 +73,7 @@ const readers: Record<string, (call: Call, key: Buffer) => Promise<unknown>> = {
       pythonValue([name, await call('VEMB', key, name), await call('VGETATTR', key, name)]);
     return Promise.all((await call<Buffer[]>('VRANGE', key, '-', '+', '-1')).map(read));
   },
+  trietype0: async (call, key) => pythonValue(await call('FT.SUGGET', key, 'ot', 'MAX', '100')),
   async zset(call, key) {
     const pairs = pairsOf(await call<Buffer[]>('ZRANGE', key, '0', '-1', 'WITHSCORES'));
     return pairs.map(([member, score]) => [base64(member), scoreOf(score)]);

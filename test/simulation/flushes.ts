@@ -15,6 +15,7 @@ import {
 } from '../../sqlite-sm/index.js';
 import { readRelease, type SlotLock } from '../../sqlite-sm/internal.js';
 import { decodePart } from '../../sqlite-sm/sharding/two-phase-commit/dry-run.js';
+import type { GroupEvents } from '../../src/cluster/index.js';
 import { databaseOf, isFlushed, nameOf } from '../checkers/databases.js';
 import { commandsIn, type EntryCommand, twoPhaseStepsOf } from './entry-commands.js';
 import { hashOf } from './expiring-fields.js';
@@ -41,6 +42,8 @@ export class Flushes {
   readonly #appliedIndexes = new Map<number, number>();
   /** Databases that a group has emptied. */
   count = 0;
+  /** The flushes as `holt history` would list them, once for each replica. */
+  readonly events: GroupEvents[] = [];
   /** Keys of another group have come to this one: a flush matters most now. */
   onArrival: (group: number) => void = () => {};
 

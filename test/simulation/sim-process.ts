@@ -28,6 +28,7 @@ import {
   transactionByteLength,
   writeKind,
 } from '../../sqlite-sm/index.js';
+import type { AppliedBulkChange } from '../../sqlite-sm/internal.js';
 import { groupMemberOf } from '../../src/cluster/members.js';
 import { slotOwners } from '../../src/cluster/shards.js';
 import { Topology } from '../../src/cluster/topology.js';
@@ -333,7 +334,13 @@ export class SimProcess {
     });
     this.#gate = gate;
     const { keyChanges, subscriptions } = gate;
-    this.#listener.connect({ guard: this.#guard, gate, keyChanges, subscriptions });
+    const history = {
+      onBulkChange: ({ isInScript: _, ...change }: AppliedBulkChange, position: number) => {
+        const event = { ...change, index: this.machine.appliedIndex + 1, position };
+        server.flushes.events.push({ group: server.identity.group, events: [event] });
+      },
+    };
+    this.#listener.connect({ guard: this.#guard, gate, keyChanges, history, subscriptions });
     replicated.attach(node, gate.replies);
     if (served !== undefined) {
       if (server.hasSlotMoves) this.#slots = this.#moveSlots(machine, events, node, served, gate);

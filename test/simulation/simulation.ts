@@ -396,7 +396,9 @@ class Simulation {
       const outcome = this.#finish(faults);
       await archiving.catchUp(progressMsMax);
       const expected = { keys: this.#keys, operations: outcome.history };
-      const archive = await archiving.check(expected, scratch);
+      const servers = this.#members.filter(({ isRunning }) => isRunning);
+      const lastFlush = { servers, history: this.#history, events: this.#flushes.events };
+      const archive = await archiving.check(expected, lastFlush, scratch);
       return { ...outcome, hash: transcript.digest, archive };
     } finally {
       for (const { cluster } of this.#groups) cluster.end();

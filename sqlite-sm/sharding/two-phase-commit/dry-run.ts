@@ -117,7 +117,7 @@ export function underLock<Result>(
   const { applyVersion } = keyspace;
   const seeds = new DrawnNumbers();
   seeds.last = lock.number + place * seedsOfPart;
-  keyspace.part = { timeMs: lock.timeMs, seeds };
+  keyspace.part = { timeMs: lock.timeMs, seeds, place };
   keyspace.applyVersion = lock.applyVersion;
   try {
     return work();

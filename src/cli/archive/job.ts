@@ -6,6 +6,7 @@ import v8 from 'node:v8';
 import { nodeClock, nodeTimers } from '../../../raft/internal.js';
 import { folderOf, Objects, openLocation, UploadLoop } from '../../archive/index.js';
 import type { ArchiveJob, BackupLayout, JobMessage } from '../../backups/index.js';
+import { diskSpace } from '../../disk/index.js';
 import { encryptor } from '../../object-store/index.js';
 import { BusCluster } from './bus-cluster.js';
 
@@ -29,10 +30,12 @@ export async function runArchiveJob(
   v8.setFlagsFromString('--heap-growing-percent=400');
   const cluster = new BusCluster(job, askLayout);
   const { dev } = fs.statSync(dataDirectory);
-  // Retention needs manifests to free space, and they replace each other.
-  const { store, prefix } = await openLocation(location, (key, device) =>
-    key.endsWith('.json') ? 0 : cluster.reserveBytes[device === dev ? 'own' : 'other'],
-  );
+  const { store, prefix } = await openLocation(location, async (key, directory) => {
+    // Retention needs manifests to free space, and they replace each other.
+    if (key.endsWith('.json')) return;
+    const isOwn = (await fs.promises.stat(directory)).dev === dev;
+    await checkReserve(directory, cluster.reserveBytes[isOwn ? 'own' : 'other']);
+  });
   const loop = new UploadLoop({
     objects: new Objects(store, `${prefix}${folderOf(clusterId)}/`, encryptor(encryptTo)),
     clusterId,
@@ -52,4 +55,12 @@ export async function runArchiveJob(
   });
   void finished.then(() => loop.finish());
   await loop.run();
+}
+
+async function checkReserve(directory: string, reservedBytes: number): Promise<void> {
+  const { freeBytes, totalBytes } = diskSpace(await fs.promises.statfs(directory));
+  // Some network file systems report no size.
+  if (totalBytes === 0 || freeBytes >= reservedBytes) return;
+  const mebibytes = Math.ceil(reservedBytes / 2 ** 20);
+  throw new Error(`its disk must keep ${mebibytes} MiB free (min-free-disk)`);
 }

@@ -2,7 +2,7 @@
 
 import fs from 'node:fs';
 import { join } from 'node:path';
-import { type Bound, type Finding, keepUsers } from '../../admin/index.js';
+import { type Bound, type Finding, keepUsers, type PastMoment } from '../../admin/index.js';
 import {
   type Archive,
   isDamage,
@@ -10,6 +10,7 @@ import {
   MissingKeyError,
   openArchive,
   rangesOf,
+  readUnexpired,
   replayArchive,
   verifyObjects,
   verifyReplay,
@@ -54,8 +55,14 @@ export class ArchiveReader {
   }
 
   /** `paths` has a directory with the latest users, so that no revoked password comes back. */
-  async replay(bound: Bound, work: Work) {
-    const { objects, manifest, name } = this.#archive;
+  replay(bound: Bound, work: Work) {
+    // With --salvage, a missing object gives a warning instead of an error.
+    const isWhole = ({ warnings }: PastMoment) => !warnings.some((text) => /is missing/.test(text));
+    return readUnexpired(this.#archive, (archive) => this.#replay(archive, bound, work), isWhole);
+  }
+
+  async #replay(archive: Archive, bound: Bound, work: Work) {
+    const { objects, manifest, name } = archive;
     const directory = fs.mkdtempSync(join(work.scratch(), 'users-'));
     const warnings: string[] = [];
     try {
@@ -67,7 +74,7 @@ export class ArchiveReader {
         throw new DirectoryError(`Cannot restore without --salvage, because ${text}`);
       warnings.push(text);
     }
-    const moment = await replayArchive(this.#archive, bound, optionsOf(work));
+    const moment = await replayArchive(archive, bound, optionsOf(work));
     return {
       ...moment,
       warnings: [...warnings, ...moment.warnings],
@@ -78,16 +85,24 @@ export class ArchiveReader {
   }
 
   /** Throws if it cannot be checked. */
-  async verify(work: Work): Promise<Finding[]> {
+  verify(work: Work): Promise<Finding[]> {
+    return readUnexpired(this.#archive, (archive) => this.#verify(archive, work), isUndamaged);
+  }
+
+  async #verify(archive: Archive, work: Work): Promise<Finding[]> {
     work.progress.begin('reading all objects');
-    const findings = await verifyObjects(this.#archive);
-    if (findings.some(({ verdict }) => verdict === 'damaged')) return findings;
-    const ofReplay = await verifyReplay(this.#archive, optionsOf(work)).catch((error) => {
+    const findings = await verifyObjects(archive);
+    if (!isUndamaged(findings)) return findings;
+    const ofReplay = await verifyReplay(archive, optionsOf(work)).catch((error) => {
       if (!(error instanceof MissingKeyError)) throw error;
       throw new DirectoryError(`${error.message} to replay it. All objects match their checksums`);
     });
     return [...findings, ...ofReplay];
   }
+}
+
+function isUndamaged(findings: readonly Finding[]): boolean {
+  return findings.every(({ verdict }) => verdict !== 'damaged');
 }
 
 function optionsOf({ scratch, progress, salvage }: Work) {

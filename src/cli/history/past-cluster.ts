@@ -22,7 +22,7 @@ import { intactSources } from '../intact-sources.js';
 import { bytesToRead, type Progress } from '../progress.js';
 import { type ClusterHistory, leaseHistory } from './cluster-history.js';
 import type { ReplicaAddress } from './replica-lease.js';
-import { parseUntil } from './until.js';
+import { parseUntil, untilTextOf } from './until.js';
 
 export interface PastRequest extends DecryptionArguments {
   /** Any port of a running cluster. It needs `until`. */
@@ -49,6 +49,8 @@ export interface PastCluster extends PastMoment {
   readonly paths: readonly string[];
   /** The address of the manifest, if the state is from an archive. `paths` then has its users. */
   readonly manifest?: string;
+  /** A value of --until that means this state at any later time, if one is needed for that. */
+  readonly until?: string | undefined;
 }
 
 type BoundOf = (histories: Parameters<typeof clusterEvents>[0]) => Bound;
@@ -104,7 +106,13 @@ async function fromArchive(
   const nowMs = Math.max(Date.now(), summary.ranges.at(-1)?.untilMs ?? 0);
   if (cluster !== undefined) checkIsPast(bound, cluster);
   else if (bound.kind === 'time') checkIsPast(bound, { nowMs, groups: [] }, 'here');
-  const past = await archive.replay(bound, request);
+  const replayed = await archive.replay(bound, request);
+  // The archive goes on, so what ends with it now would be a later state next time.
+  const isExact =
+    bound.kind === 'index' || (bound.kind === 'time' && bound.ms === replayed.reachedMs);
+  const reached: Bound =
+    isExact || request.salvage ? bound : { kind: 'time', ms: replayed.reachedMs };
+  const past = { ...replayed, until: untilTextOf(reached) };
   if (bound.kind !== 'time' || bound.ms - past.reachedMs <= (request.stepBackMsMax ?? Infinity))
     return past;
   const [asked, end] = [bound.ms, past.reachedMs].map((ms) => new Date(ms).toISOString());
@@ -137,7 +145,7 @@ async function fromServers(
     if (cluster !== undefined) checkIsPast(bound, cluster);
     const options = { isComplete: cluster !== undefined, scratch, progress };
     const moment = await replayHistories(histories, bound, options);
-    return { ...moment, paths, clusterId: origins[0]!.clusterId };
+    return { ...moment, paths, clusterId: origins[0]!.clusterId, until: untilTextOf(bound) };
   } finally {
     for (const source of opened) source.close();
   }

@@ -26,6 +26,16 @@ export function parseUntil(text: string | undefined): Until {
   return () => bound;
 }
 
+/** The opposite of `parseUntil`. The result depends neither on the time nor on later events. */
+export function untilTextOf(bound: Bound): string | undefined {
+  if (bound.kind === 'all') return undefined;
+  if (bound.kind === 'index') return String(bound.index);
+  const [first] = bound.stops ?? [];
+  if (first === undefined) return new Date(bound.ms).toISOString();
+  const [group, stop] = first;
+  return `before:${idOf({ ...stop, group })}`;
+}
+
 function justBefore(id: string, events: readonly ClusterEvent[]): Bound {
   const event =
     id === 'last' ? events.at(-1) : events.find(({ parts }) => parts.map(idOf).includes(id));

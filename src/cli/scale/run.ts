@@ -9,6 +9,7 @@ import {
   type Preview,
   type ServerCapacity,
 } from '../../metadata/index.js';
+import type { Diagnosis } from '../../monitoring/index.js';
 import type { Words } from '../cluster-report.js';
 import { problemsText } from '../cluster-text.js';
 import { isConfirmed } from '../confirmation.js';
@@ -26,6 +27,8 @@ import type { RemoteCluster } from './remote-cluster.js';
 
 /** How often a plan is made when other changes come first. */
 const plansMax = 3;
+/** A working archive is less than ten seconds behind. */
+const archiveLagSecondsMax = 15;
 const dayMs = 24 * 3600 * 1000;
 
 export async function runScale(cluster: RemoteCluster, options: ScaleOptions): Promise<void> {
@@ -104,7 +107,21 @@ async function prepare(
   const moves = plan.slots.flatMap(({ to, slots }) =>
     slots.flatMap((range) => ['MOVE-SLOTS', to, ...range]),
   );
-  return { plan: await withShardingCheck(cluster, plan, options), request: [...change, ...moves] };
+  const notes = choice.removed.length > 0 ? await archiveNotes(cluster) : [];
+  const noted = { ...plan, notes: [...plan.notes, ...notes] };
+  return { plan: await withShardingCheck(cluster, noted, options), request: [...change, ...moves] };
+}
+
+/** A warning, if the removal of a group would leave a gap in the archive. */
+async function archiveNotes(cluster: RemoteCluster): Promise<string[]> {
+  const { archive } = await cluster.ask<Diagnosis>(['DIAGNOSE']);
+  if (archive === undefined) return [];
+  if (archive.error === undefined && archive.lagSeconds <= archiveLagSecondsMax) return [];
+  const state = archive.error === undefined ? 'is behind' : 'is failing';
+  return [
+    `WARNING: the archive ${state} (see \`holt status\`). The removal of a group waits a minute ` +
+      'for it. After that, the time from the last upload to the removal can never be restored.',
+  ];
 }
 
 /** Sizes and load are misleading while data moves, so an earlier change has to finish first. */

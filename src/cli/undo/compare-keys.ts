@@ -51,12 +51,14 @@ export async function compareKeys(
           if (key.endMs > nowMs) unexpired.push(key);
           else report.add('expired', { kind: 'key', db, name: key.name });
         }
-        const streams = scope.replaces ? await streamsOf(db) : [];
-        const mayReplace = ({ name }: SnapshotKey) => scope.replaces && !isAmong(name, streams);
-        const others = unexpired.filter((key) => !mayReplace(key));
+        const streams = await streamsOf(db);
+        const isStream = ({ name }: SnapshotKey) => isAmong(name, streams);
+        const others = unexpired.filter((key) => !isStream(key));
         const puts = [
-          ...(await findDifferent(context, db, unexpired.filter(mayReplace), past, nowMs)),
-          ...(await findMissing(context, db, others)),
+          ...(await (scope.replaces
+            ? findDifferent(context, db, others, past, nowMs)
+            : findMissing(context, db, others, 'kept'))),
+          ...(await findMissing(context, db, unexpired.filter(isStream), 'feed')),
         ];
         plan.add({ db, snapshot, puts });
         progress.add(keys.length);
@@ -83,11 +85,12 @@ async function findMissing(
   { holt, report }: KeyContext,
   db: number,
   keys: readonly SnapshotKey[],
+  ifPresent: 'kept' | 'feed',
 ): Promise<Put[]> {
   const counts = await holt.callAll(keys.map(({ name }) => ['EXISTS', name]));
   const puts: Put[] = [];
   for (const [at, key] of keys.entries()) {
-    report.add(counts[at] === 0 ? 'restore' : 'kept', { kind: 'key', db, name: key.name });
+    report.add(counts[at] === 0 ? 'restore' : ifPresent, { kind: 'key', db, name: key.name });
     if (counts[at] === 0) puts.push(putOf(key));
   }
   return puts;

@@ -7,9 +7,10 @@ export type Action = 'restore' | 'replace' | 'delete';
 
 /**
  * - `kept`: it exists, and --replace is not given.
+ * - `feed`: it is the stream of a change feed, which reports the undo and so is never replaced.
  * - `changed`: a client has written it since the comparison.
  */
-export type Outcome = Action | 'kept' | 'expired' | 'changed' | 'failed';
+export type Outcome = Action | 'kept' | 'feed' | 'expired' | 'changed' | 'failed';
 
 export interface Subject {
   readonly kind: keyof typeof plurals;
@@ -33,6 +34,9 @@ const ofPlan: Sentences = {
   replace: 'replace %, which discards all later changes',
   delete: 'delete % that did not exist then',
   kept: 'keep % with the present value (--replace reverts changed values)',
+  feed:
+    'keep % of a change feed as it is now: its unread events and consumer groups of that time ' +
+    'do not come back',
   expired: 'skip % whose expiry time has passed',
   failed: 'leave out %',
 };
@@ -69,8 +73,12 @@ export class Report {
     return counts.reduce((sum, count) => sum + count, 0);
   }
 
+  get hasFailedKeys(): boolean {
+    return this.#counts.get('failed')?.has('key') === true;
+  }
+
   get planLines(): string[] {
-    return this.#lines(ofPlan, ['restore', 'replace', 'delete', 'failed']);
+    return this.#lines(ofPlan, ['restore', 'replace', 'delete', 'feed', 'failed']);
   }
 
   get resultLines(): string[] {

@@ -9,7 +9,7 @@ import { isConfirmed } from '../confirmation.js';
 import { DiskError, fullDiskError, onDisk } from '../disk-error.js';
 import { UsageError } from '../exit.js';
 import { type Connected, findServer } from '../find-server.js';
-import { buildPastCluster } from '../history/index.js';
+import { buildPastCluster, type PastCluster } from '../history/index.js';
 import { Endpoint } from '../import/endpoint.js';
 import { checkBasePort } from '../import/target.js';
 import { Progress } from '../progress.js';
@@ -49,9 +49,9 @@ export async function runUndo(given: UndoArguments): Promise<void> {
     undo = new Undo(past, scope, scratch.path, progress);
     if (await compareAndAsk(args, undo, past, progress)) {
       const saved = from.length > 0 ? undefined : onDisk(parent, () => savePast(past, parent));
-      await write(args, undo, saved, progress);
+      await write(args, undo, { saved, again: againText(args, past, saved) }, progress);
     }
-    if (undo.hasLeftOut) process.exitCode = 1;
+    if (undo.hasLeftOut || past.lacksKeys) process.exitCode = 1;
   } catch (cause) {
     const error = fullDiskError(parent, cause) ?? cause;
     if (!(error instanceof DiskError)) throw error;
@@ -67,7 +67,7 @@ async function pastOf(
   args: Connected<UndoArguments>,
   scratch: string,
   progress: Progress,
-): Promise<SavedPast> {
+): Promise<SavedPast & Pick<PastCluster, 'lacksKeys' | 'until'>> {
   const { until, from = [] } = args;
   const saved = from.find(isSavedPast);
   if (saved !== undefined) {
@@ -109,14 +109,28 @@ async function compareAndAsk(
   throw new DirectoryError(`Nothing was changed${hint}`);
 }
 
+/**
+ * How to run the undo again from the same state. `10s` or `before:last` would mean a later state by
+ * then, and --delete would remove what the first run has restored.
+ */
+function againText(
+  { until }: UndoArguments,
+  past: Pick<PastCluster, 'until'>,
+  saved: string | undefined,
+): string {
+  if (saved !== undefined) return `run it again with --from ${shellWord(saved)} instead of --until`;
+  if (past.until === undefined || past.until === until) return 'run it again';
+  const instead = until === undefined ? '' : ` instead of --until ${shellWord(until)}`;
+  return `run it again with --until ${past.until}${instead}`;
+}
+
 /** `saved`: the directory of `savePast`, which is removed on success. */
 async function write(
   args: Connected<UndoArguments>,
   undo: Undo,
-  saved: string | undefined,
+  { saved, again }: { readonly saved: string | undefined; readonly again: string },
   progress: Progress,
 ): Promise<void> {
-  const again = `run it again${saved ? ` with --from ${shellWord(saved)} instead of --until` : ''}`;
   say(`If this is interrupted, ${again}`);
   try {
     // A new connection, because the server may close one that is idle during the question.

@@ -64,7 +64,7 @@ export class Undo {
 
   /** Indexes come after the keys, so that a restored one never answers with a part of them. */
   async write(holt: Endpoint): Promise<void> {
-    await writeKeys({ ...this.#keys, holt, report: this.written });
+    await writeKeys({ ...this.#keys, holt, report: this.written }, this.planned);
     await writeDefinitions(holt, this.#changes, this.written);
   }
 

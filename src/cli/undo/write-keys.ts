@@ -14,7 +14,7 @@ import {
 } from './conditional-write.js';
 import type { Batch } from './key-plan.js';
 import { enterDatabase, type Fingerprint, isSameValue, readPresent } from './present-keys.js';
-import type { Action, Subject } from './report.js';
+import type { Action, Report, Subject } from './report.js';
 import { needsStaging, writeStaged } from './staging.js';
 
 interface Write extends Subject {
@@ -25,21 +25,71 @@ interface Write extends Subject {
   readonly endMs: number | undefined;
 }
 
+/** A key that expires while it is looked up does not count as missing. */
+const expiryMarginMs = 10_000;
+const keptReason =
+  'it is not deleted, because it may be the only copy of a key that could not be restored';
+
 /** Throws an error reply that concerns all keys, such as OOM, after it has counted the batch. */
-export async function writeKeys(context: KeyContext): Promise<void> {
-  const { holt, snapshots, plan, report, progress } = context;
+export async function writeKeys(context: KeyContext, planned: Report): Promise<void> {
+  const { snapshots, plan, report, progress } = context;
   progress.begin('writing', plan.keyCount, 'keys');
+  let mayDelete: boolean | undefined;
+  const skipped = new Set<string>();
   for (const batch of plan.batches()) {
+    // All deletions come after all other writes.
+    if ('deletions' in batch) mayDelete ??= await isAllRestored(context, planned, skipped);
     for (const writes of batchesOf(writesOf(batch, snapshots), bytesOf)) {
-      const nowMs = await enterDatabase(holt, batch.db);
-      // Writing an expired value would delete the present one.
-      const hasExpired = ({ endMs }: Write): boolean => endMs !== undefined && endMs <= nowMs;
-      for (const write of writes.filter(hasExpired)) report.add('expired', write);
-      const unexpired = writes.filter((write) => !hasExpired(write));
-      await count(context, await send(holt, unexpired), nowMs);
+      if (mayDelete === false) for (const write of writes) report.add('failed', write, keptReason);
+      else for (const each of await writeAll(context, batch.db, writes)) skipped.add(idOf(each));
       progress.add(writes.length);
     }
   }
+}
+
+function idOf({ db, name }: Pick<Write, 'db' | 'name'>): string {
+  return `${db} ${name.toString('latin1')}`;
+}
+
+/** Returns the writes that it has skipped, because a client wrote their keys. */
+async function writeAll(
+  context: KeyContext,
+  db: number,
+  writes: readonly Write[],
+): Promise<Write[]> {
+  const { holt, report } = context;
+  const nowMs = await enterDatabase(holt, db);
+  // Writing an expired value would delete the present one.
+  const hasExpired = ({ endMs }: Write): boolean => endMs !== undefined && endMs <= nowMs;
+  for (const write of writes.filter(hasExpired)) report.add('expired', write);
+  const unexpired = writes.filter((write) => !hasExpired(write));
+  return count(context, await send(holt, unexpired), nowMs);
+}
+
+/**
+ * After a RENAME or SWAPDB, a key that did not exist then is the only copy of one that did. So it
+ * is deleted only if nothing was left out, and eviction has not taken a restored key away again.
+ */
+async function isAllRestored(
+  context: KeyContext,
+  planned: Report,
+  skipped: ReadonlySet<string>,
+): Promise<boolean> {
+  const { holt, snapshots, plan, report } = context;
+  if (planned.hasFailedKeys || report.hasFailedKeys) return false;
+  for (const batch of plan.batches()) {
+    if ('deletions' in batch) break;
+    const nowMs = await enterDatabase(holt, batch.db);
+    const puts = batch.puts.filter(({ endMs = Infinity }) => endMs > nowMs + expiryMarginMs);
+    const names = puts
+      .map(({ id }) => snapshots[batch.snapshot]!.name(id))
+      .filter((name) => !skipped.has(idOf({ db: batch.db, name })));
+    const counts = await holt.callAll(names.map((name) => ['EXISTS', name]));
+    for (const name of names.filter((_, at) => counts[at] === 0)) {
+      report.add('failed', { kind: 'key', db: batch.db, name }, 'it was evicted or deleted again');
+    }
+  }
+  return !report.hasFailedKeys;
 }
 
 function* writesOf(batch: Batch, snapshots: readonly SnapshotKeys[]): Generator<Write, void, void> {
@@ -101,8 +151,9 @@ async function count(
   { holt, report }: KeyContext,
   results: ReadonlyMap<Write, Result>,
   nowMs: number,
-): Promise<void> {
+): Promise<Write[]> {
   const skipped: Write[] = [];
+  const changed: Write[] = [];
   let fatal: AdminReplyError | undefined;
   for (const [write, result] of results) {
     if (result === null || (isError(result) && result.code === 'BUSYKEY')) skipped.push(write);
@@ -115,7 +166,9 @@ async function count(
   for await (const [write, present] of readPresent(holt, skipped)) {
     const isDone = write.value ? isSameValue(write.value, present, nowMs) : present === undefined;
     report.add(isDone ? actionOf(write) : 'changed', write);
+    if (!isDone) changed.push(write);
   }
+  return changed;
 }
 
 function actionOf({ value, seen }: Write): Action {

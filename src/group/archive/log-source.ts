@@ -27,6 +27,8 @@ export interface LogPosition {
   readonly probed?: EntryId | undefined;
   readonly applyVersion: number;
   readonly slotCount: number;
+  /** It has no slots, and no part in a slot move or a transaction. Not told before 0.24.0. */
+  readonly isIdle?: boolean;
   /** Of the state after `last`. */
   readonly sample?: QuickSample | undefined;
   readonly events: readonly HistoryEvent[];
@@ -37,7 +39,14 @@ export interface LogSourceOptions {
   readonly files: Pick<Files, 'open'>;
   readonly machine: Pick<
     SqliteStateMachine,
-    'appliedIndex' | 'appliedTerm' | 'applyVersion' | 'audit' | 'lastStamp' | 'ownedSlots'
+    | 'appliedIndex'
+    | 'appliedTerm'
+    | 'applyVersion'
+    | 'audit'
+    | 'lastStamp'
+    | 'outgoingMoves'
+    | 'ownedSlots'
+    | 'twoPhase'
   >;
   readonly backlog: ArchiveBacklog;
   readonly confirmState: () => Promise<boolean>;
@@ -74,11 +83,14 @@ export class LogSource {
     if (!(await confirmState())) throw new Error('it is behind, or its group has no leader');
     const { appliedIndex: index, appliedTerm: term, lastStamp: stamp } = machine;
     const knownIndex = archivedIndex ?? index;
+    const { ownedSlots, outgoingMoves, twoPhase } = machine;
+    const open = [ownedSlots, outgoingMoves, twoPhase.locks, twoPhase.unacknowledged];
     return {
       last: { index, term, stamp },
       probed: this.#idOf(probeIndex),
       applyVersion: machine.applyVersion,
-      slotCount: countSlots(machine.ownedSlots),
+      slotCount: countSlots(ownedSlots),
+      isIdle: open.every(({ length }) => length === 0),
       events: events().filter((event) => event.index > knownIndex && event.index <= index),
       // Last, because later entries may be applied while it is awaited.
       sample: index > knownIndex ? await this.#sample() : undefined,

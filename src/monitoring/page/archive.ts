@@ -10,6 +10,8 @@ export interface ArchiveSummary {
   /** The restorable range. Both are left out until there is one. */
   readonly from?: string;
   readonly until?: string;
+  /** No uploader has read the archive, so it may have a range all the same. */
+  readonly isRangeUnknown?: true;
   readonly lagSeconds: number;
   readonly gaps: number;
   readonly needsBase: boolean;
@@ -26,6 +28,7 @@ export function archiveOf(facts: Facts): ArchiveSummary | undefined {
   return {
     ...(status && { uploader: status.uploader }),
     ...(status?.range && { from: iso(status.range.fromMs), until: iso(status.range.untilMs) }),
+    ...((status === undefined || status.isUnread) && { isRangeUnknown: true }),
     lagSeconds: Math.floor(lagMs / 1000),
     gaps: status?.gaps ?? 0,
     needsBase: status?.needsBase ?? false,

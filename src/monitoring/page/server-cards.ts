@@ -93,8 +93,9 @@ function archiveGauges(archive: ArchiveSummary): Gauge[] {
     ...(problem && { level: problem.level }),
   });
   const lag = error === undefined ? `${durationText(lagSeconds)} behind` : 'failed';
+  const noPeriod = archive.isRangeUnknown ? 'unknown' : 'nothing yet';
   const period =
-    from && until ? durationText((Date.parse(until) - Date.parse(from)) / 1000) : 'nothing yet';
+    from && until ? durationText((Date.parse(until) - Date.parse(from)) / 1000) : noPeriod;
   const restorable = gaps > 0 ? `${period}, ${counted(gaps, 'gap')}` : period;
   return [
     gauge('Archive', lag, uploadProblem(archive)),
@@ -131,8 +132,8 @@ function gaugesOf(server: ServerFacts, vitals: Vitals): Gauge[] {
   const diskShare = disk.isLow ? 1 : (disk.totalBytes - disk.freeBytes) / Math.max(1, usableBytes);
   add('disk', 'Disk', `${bytesText(disk.freeBytes)} free`, diskShare);
   gauges.push({ name: 'Memory', text: bytesText(memory.processBytes) });
-  addLimit('memory', 'Keys', memory.neededBytes, memory.limitBytes);
-  addLimit('data', 'Data', memory.dataBytes, memory.maxBytes);
+  addLimit('memory', 'Data', memory.neededBytes, memory.limitBytes);
+  addLimit('data', 'Maxmemory', memory.dataBytes, memory.maxBytes);
   gauges.push(...coldGauges(server, vitals));
   if (certificateSecondsLeft !== undefined) {
     const left = `${durationText(certificateSecondsLeft)} left`;

@@ -14,6 +14,7 @@ import type { Transcript } from '../transcript.js';
 import type { Watchers } from '../watchers.js';
 import { Bucket } from './bucket.js';
 import { CommittedLogs } from './committed-logs.js';
+import { checkLastFlush, type LastFlushOptions } from './last-flush.js';
 import type { ArchivePlan } from './plan.js';
 import type { Expected } from './restored-state.js';
 import { Restores } from './restores.js';
@@ -34,6 +35,7 @@ export interface ArchiveCoverage {
   readonly deletedObjects: number;
   readonly restores: number;
   readonly refusedRestores: number;
+  readonly restoresBeforeFlush: number;
 }
 
 /** So often an uploader may start, and an outage may begin or end, each with this chance. */
@@ -97,19 +99,26 @@ export class Archiving {
   }
 
   /** When the run is over. */
-  async check(expected: Omit<Expected, 'logs'>, scratch: string): Promise<ArchiveCoverage> {
+  async check(
+    expected: Omit<Expected, 'logs'>,
+    lastFlush: Pick<LastFlushOptions, 'events' | 'history' | 'servers'>,
+    scratch: string,
+  ): Promise<ArchiveCoverage> {
     const logs = this.#logs;
     for (const { group, entries } of this.#logObjects) {
       for (const entry of entries) logs.assertCommitted(group, entry);
     }
     const restores = new Restores({ ...expected, logs }, this.#options.world.random, scratch);
     await restores.check(this.#bucket.states);
+    const { world } = this.#options;
+    const isChecked = await checkLastFlush({ ...lastFlush, world, logs, scratch });
     return {
       uploaders: this.#uploaders.length,
       archivedEntries: this.#logObjects.reduce((sum, { entries }) => sum + entries.length, 0),
       gaps: this.#gaps.size,
       deletedObjects: this.#bucket.deletedObjects,
       ...restores.coverage,
+      restoresBeforeFlush: Number(isChecked),
     };
   }
 

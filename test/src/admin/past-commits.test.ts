@@ -12,12 +12,14 @@ import {
   writeKind,
 } from '../../../sqlite-sm/index.js';
 import { packRelease, readSnapshotCommits, twoPhaseArgs } from '../../../sqlite-sm/internal.js';
+import type { Bound } from '../../../src/admin/past-bound.js';
+import { withCauses } from '../../../src/admin/past-event.js';
 import { warningsOf, writeGroup, writeGroups } from '../../../src/admin/past-groups.js';
-import type { Bound } from '../../../src/admin/past-state.js';
 import type { OpenSource } from '../../../src/admin/source.js';
 import { unheard } from '../../../src/admin/steps.js';
 import {
   type Argument,
+  encodeBatch,
   MachineHarness,
   makeDirectory,
   openMachine,
@@ -51,13 +53,13 @@ class Group {
   }
 
   /** Returns the unacknowledged commit of a decision by which the amount is added. */
-  hold(second: number, amount: number) {
+  hold(second: number, amount: number, batchId = `${second}`) {
     const args = ['INCRBY', this.key, `${amount}`].map((word) => Buffer.from(word));
     const command = Buffer.alloc(commandByteLength(args));
     encodeCommand(command, 0, writeKind, 0, args);
     const room = Buffer.alloc(1000);
     const part = room.subarray(0, encodeTransaction(room, 0, [], 1, command));
-    const hold = { batchId: `${second}`, coordinator: 2, slots: [this.slot], parts: [part] };
+    const hold = { batchId, coordinator: 2, slots: [this.slot], parts: [part] };
     const lock = this.run(second, ...twoPhaseArgs.hold(hold)) as number;
     return { group: this.number, lock, release: packRelease({ lock, parts: [0] }) };
   }
@@ -77,7 +79,7 @@ class Group {
 /** Group 2 decides at second 4 that group 5 gets 7 and group 9 gets 3 of its money. */
 function transfer(): Group[] {
   const groups = [new Group(2, 'a'), new Group(5, 'b'), new Group(9, 'c')];
-  const unacknowledged = groups.map((group, at) => group.hold(1 + at, [-10, 7, 3][at]!));
+  const unacknowledged = groups.map((group, at) => group.hold(1 + at, [-10, 7, 3][at]!, 'batch'));
   const none = { acknowledged: [], unacknowledged: [], commands: [], scripts: [] };
   groups[0]!.run(4, ...twoPhaseArgs.decide({ ...none, unacknowledged }));
   for (const [at, group] of groups.entries()) {
@@ -150,6 +152,35 @@ describe('A restored transaction over several groups', () => {
     const sources = groups.map((group) => group.source());
     const restored = await restore(sources, { kind: 'time', ms: beginMs + 999, stops });
     assert.deepEqual(restored, { balances: nothing, warnings: [] });
+  });
+
+  it('is whole just before an event with the same stamp in one group', async () => {
+    // The coordinator has decided at second 4, and the event follows the commit in group 5.
+    const [coordinator, one, other] = transfer();
+    const stamp = beginMs + 4000;
+    const flush = { ...one!.entries.at(-1)!, index: 5, payload: encodeBatch([['FLUSHALL']]) };
+    one!.entries.splice(3, 1, { ...one!.entries[3]!, stamp }, { ...flush, stamp });
+    const stops = new Map([[5, { index: 5, position: 0 }]]);
+    const sources = [coordinator!, one!, other!].map((group) => group.source());
+    const bound = withCauses({ kind: 'time', ms: stamp - 1, stops }, sources);
+    assert.deepEqual(await restore(sources, bound), { balances: whole, warnings: [] });
+    for (const { harness } of [coordinator!, one!, other!]) harness.machine.close();
+  });
+
+  it('is whole just before a later part of its batch, unless a place is unknown', async () => {
+    const stoppedAt = (...places: (number | undefined)[]) => {
+      const stops = new Map(
+        groups.map(({ number }, at) => {
+          const place = places[at] !== undefined && { placeInBatch: places[at] };
+          return [number, { index: at === 0 ? 5 : 4, position: 0, ...place }];
+        }),
+      );
+      const sources = groups.map((group) => group.source());
+      return restore(sources, { kind: 'time', ms: beginMs + 999, stops });
+    };
+    assert.deepEqual(await stoppedAt(1, 1, 1), { balances: whole, warnings: [] });
+    assert.deepEqual(await stoppedAt(0, 0, 0), { balances: nothing, warnings: [] });
+    assert.deepEqual(await stoppedAt(1, undefined, 1), { balances: nothing, warnings: [] });
   });
 
   it('is said to be in doubt when a snapshot has a decision without its hold', async () => {

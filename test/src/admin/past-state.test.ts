@@ -3,12 +3,8 @@
 import assert from 'node:assert/strict';
 import { crc32 } from 'node:zlib';
 import type { LogView, Snapshot } from '../../../raft/index.js';
-import {
-  type Bound,
-  parseBound,
-  type Source,
-  writePastState,
-} from '../../../src/admin/past-state.js';
+import type { Bound } from '../../../src/admin/past-bound.js';
+import { parseBound, type Source, writePastState } from '../../../src/admin/past-state.js';
 import {
   encodeBatch,
   makeDirectory,
@@ -155,6 +151,14 @@ describe('A state of the past', () => {
     for (const text of ['12/11/2026 12:08:05Z', '1-3-2026 12:00:00 +0100']) {
       assert.throws(() => parseBound(text), /may be the day or the month/, text);
     }
+  });
+
+  it('is none whose zone has the name of another', () => {
+    for (const zone of ['CST', 'CDT', 'PST', 'cst']) {
+      assert.throws(() => parseBound(`Sun Mar  1 20:00:00 ${zone} 2026`), /several time zones/);
+    }
+    const withOffset = 'Sun Mar 01 2026 20:00:00 GMT+0800 (CST)';
+    assert.deepEqual(parseBound(withOffset), { kind: 'time', ms: first });
   });
 
   it('is asked for by a time of any form that has its zone', () => {

@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { verifyObjects, verifyReplay } from '../../../src/archive/index.js';
-import { openNewest } from '../../../src/archive/opening.js';
+import type { Finding } from '../../../src/admin/index.js';
+import {
+  readUnexpired,
+  replayArchive,
+  verifyObjects,
+  verifyReplay,
+} from '../../../src/archive/index.js';
+import { type Archive, openNewest } from '../../../src/archive/opening.js';
 import { ObjectStoreError } from '../../../src/object-store/index.js';
 import { removeDirectories } from '../../sqlite-sm/machine-fixture.js';
 import { dayMs, Group, hourMs, Site } from './archive-fixture.js';
@@ -151,6 +157,40 @@ describe('The archive', () => {
     assert.doesNotMatch(await verify(), /damaged/);
   });
 
+  it('names its range when a time is before its first entry', async () => {
+    await assert.rejects(site.restore(1000), /Cannot go back that far.*Restorable: 2026/);
+  });
+
+  it('lists only recent manifests, however many were deleted before', async () => {
+    await archived('123456789', dayMs);
+    const firsts: number[] = [];
+    site.store.onList = (prefix, after) => {
+      if (prefix === 'manifests/') firsts.push(Number(after?.slice(prefix.length) ?? 0));
+    };
+    await archived('ab', hourMs);
+    assert(firsts.length > 0 && Math.min(...firsts) > site.store.nowMs - 4 * hourMs, `${firsts}`);
+    firsts.length = 0;
+    assert.equal(await site.valuesAt(), 'b,b');
+    assert(Math.min(...firsts) > 0, `${firsts}`);
+  });
+
+  it('is read again when retention has deleted what a slow reader still needed', async () => {
+    const [first] = await archived('12', dayMs);
+    const opened = await openNewest(site.objects);
+    await archived('3456789abcd', dayMs);
+    const isWhole = (findings: Finding[]) => findings.every(({ verdict }) => verdict !== 'damaged');
+    assert(
+      !isWhole(await verifyObjects({ ...opened, manifest: structuredClone(opened.manifest) })),
+    );
+    assert(isWhole(await readUnexpired(opened, verifyObjects, isWhole)));
+    const restore = (archive: Archive) =>
+      replayArchive(archive, { kind: 'time', ms: first! }, { ...site.work, salvages: false });
+    await assert.rejects(
+      readUnexpired(opened, restore, () => true),
+      ({ message }: Error) => /Cannot go back that far/.test(message) && !/salvage/.test(message),
+    );
+  });
+
   it('is not harmed by two uploaders', async () => {
     const uploaders = [site.uploader, undefined];
     for (let turn = 0; turn < 7; turn += 1) {
@@ -252,11 +292,26 @@ describe('The archive', () => {
         moments.map(
           ({ groups, values, warnings }) => `${groups.length} ${values} ${warnings.length}`,
         ),
-        ['2 1,1 0', '3 2,2 0', '3 2,2 1', '2 4,4 0'],
+        ['2 1,1 0', '3 2,2 0', '2 3,3 0', '2 4,4 0'],
       );
       assert.equal(site.uploader!.status.gaps, 0);
       await archived('567', 8 * dayMs);
       assert.deepEqual(site.store.keys(/group-3/), []);
+    });
+
+    it('is counted, and stepped back from, if a group goes before it is seen idle', async () => {
+      site.groups.set(3, new Group());
+      site.group(3).append(site.store.nowMs + 1, ['DEL', 'c']);
+      site.write('1');
+      await site.upload();
+      assert.deepEqual(site.uploader!.status.idleGroups, []);
+      const justBefore = site.write('2');
+      site.removedGroups = [3];
+      await archived('3');
+      const { values, warnings } = await site.restore(justBefore);
+      assert.equal(values, '1,1');
+      assert.match(warnings.join(), /stepped back .* group 3 was removed/);
+      assert.equal(site.uploader!.status.gaps, 1);
     });
   });
 

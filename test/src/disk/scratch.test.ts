@@ -5,7 +5,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import os from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { makeScratch, type ScratchOptions } from '../../../src/disk/scratch.js';
 
 const moduleUrl = new URL('../../../src/disk/scratch.js', import.meta.url).href;
@@ -42,6 +42,19 @@ describe('A scratch directory', () => {
       assert.deepEqual(fs.readdirSync(parent), []);
     });
   }
+
+  it('is locked before another command can see it', () => {
+    const { mkdtempSync } = fs;
+    fs.mkdtempSync = ((prefix: string) => {
+      const path = mkdtempSync(prefix);
+      fs.mkdtempSync = mkdtempSync;
+      makeScratch(options).remove();
+      return path;
+    }) as typeof mkdtempSync;
+    const scratch = makeScratch(options);
+    assert.deepEqual(fs.readdirSync(parent), [basename(scratch.path)]);
+    scratch.remove();
+  });
 
   it('goes with a command that gives up in the middle', async () => {
     const script = `

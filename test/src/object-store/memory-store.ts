@@ -20,6 +20,9 @@ export class MemoryStore implements ObjectStore {
   nowMs = 0;
   before: (operation: string, key: string) => unknown = () => {};
 
+  /** With it, a listing begins where it is asked to, as in a bucket but not in a directory. */
+  onList: ((prefix: string, after: string | undefined) => void) | undefined;
+
   keys(pattern = /./): string[] {
     return [...this.objects.keys()].filter((key) => pattern.test(key)).sort();
   }
@@ -43,10 +46,13 @@ export class MemoryStore implements ObjectStore {
     for (let at = 0; at < bytes.length; at += 4096) yield bytes.subarray(at, at + 4096);
   }
 
-  async *list(prefix: string) {
+  async *list(prefix: string, after?: string) {
     await this.before('list', prefix);
+    this.onList?.(prefix, after);
+    const first = (this.onList && after) ?? '';
     for (const [key, { bytes, modifiedMs }] of [...this.objects]) {
-      if (key.startsWith(prefix)) yield { key, byteLength: bytes.length, modifiedMs };
+      if (key.startsWith(prefix) && key > first)
+        yield { key, byteLength: bytes.length, modifiedMs };
     }
   }
 

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { filesOf } from '../../../src/backups/index.js';
 import { resolveOptions } from '../../../src/config/resolve-options.js';
+import { lacksKeyFile } from '../../../src/options/index.js';
 import {
   checkIsUnused,
   checkObjects,
@@ -76,6 +77,27 @@ describe('A backup in a bucket', () => {
       await assert.rejects(download(), { code: 'damaged', message: /is missing/ });
     });
   }
+
+  it('is not called damaged when a schedule deletes it while it is read', async () => {
+    await upload([]);
+    store.before = (operation, key) => {
+      if (operation === 'get' && /data\.db/.test(key)) store.objects.clear();
+    };
+    await assert.rejects(download(), { code: 'missing', message: /deleted while it was read/ });
+  });
+
+  it('needs a key with which Holt can decrypt, though a server starts without', async () => {
+    const token = 'age1tag1qt8lw0ual6avlwmwatk888yqnmdamm7xfd0wak53ut6elz5c4swx2yqdj4e';
+    assert.deepEqual(
+      [[], [token], [token, publicKey], ['age1pq1qqq'], ['age1tagpq1qqq']].map(lacksKeyFile),
+      [false, true, false, false, true],
+    );
+    const errors: string[] = [];
+    const log = { info() {}, warn() {}, error: (text: unknown) => errors.push(String(text)) };
+    const given = { dir: makeDirectory(), archive: 's3://bucket', 'backup-encrypt-to': token };
+    await ServerBackups.open(resolveOptions(given, {}), 'c', log as never);
+    assert.match(errors.join(), /cannot be restored.*age-keygen/);
+  });
 
   it('opens with each of its keys, and with no other', async () => {
     const [second, other] = [await generateX25519Identity(), await generateX25519Identity()];

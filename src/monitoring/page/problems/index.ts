@@ -6,6 +6,7 @@ import type { Facts } from '../facts.js';
 import { archiveProblems } from './of-archive.js';
 import { clusterProblems } from './of-cluster.js';
 import { feedProblems } from './of-feeds.js';
+import { optionProblems } from './of-options.js';
 import { serverProblems } from './of-servers.js';
 import { writeProblems } from './of-writes.js';
 
@@ -27,6 +28,7 @@ export function problemsOf(facts: Facts, mayReadKeys: boolean): Problem[] {
     ...writeProblems(facts),
     ...archiveProblems(facts),
     ...feedProblems(facts, mayReadKeys),
+    ...optionProblems(facts),
   ];
   return all.toSorted((a, b) => Number(a.level !== 'failure') - Number(b.level !== 'failure'));
 }

@@ -18,9 +18,12 @@ export function archiveProblems(facts: Facts): Problem[] {
 export function uploadProblem(archive: ArchiveSummary): Problem | undefined {
   const { uploader, until, lagSeconds, needsBase, error } = archive;
   const server = uploader === undefined ? 'the leader of the metadata group' : `server ${uploader}`;
+  const withoutRange = archive.isRangeUnknown
+    ? 'What the archive can restore is unknown, and new writes are not archived.'
+    : 'Nothing can be restored from the archive yet.';
   const risk =
     until === undefined
-      ? 'Nothing can be restored from the archive yet.'
+      ? withoutRange
       : `Losing all servers would lose the writes of the last ${durationText(lagSeconds)}.`;
   if (error !== undefined) {
     return {

@@ -162,6 +162,17 @@ const rules: readonly Rule[] = [
     advice: 'Replace the file of tls-ca-cert-file, and give clients certificates of the new one.',
   }),
   {
+    id: 'no-key-file',
+    level: 'failure',
+    applies: ({ lacksKeyFile }) => lacksKeyFile === true,
+    title: (servers) => `Holt cannot restore what is encrypted on ${servers}`,
+    detail: () =>
+      'No key of backup-encrypt-to has a private key that Holt can decrypt with. Keys on a ' +
+      'hardware token are not supported for that.',
+    advice:
+      'Add a public key that age-keygen has made to backup-encrypt-to, and restart the server.',
+  },
+  {
     id: 'backup-failed',
     level: 'failure',
     resource: 'backup',

@@ -78,7 +78,7 @@ describe('The archive on the dashboard and in the status', () => {
   it('says why no uploader runs', () => {
     report({ status: undefined });
     report({ status: undefined, lagMs: 10, problem: 'No credentials' }, [1]);
-    assert.match(statusText(cluster.diagnosis()), /nothing to restore yet.*No credentials/s);
+    assert.match(statusText(cluster.diagnosis()), /can restore is unknown: No credentials\./);
   });
 
   it('names the servers that lack the option', () => {

@@ -18,6 +18,22 @@ describe('The problems on the dashboard', () => {
     assert.deepEqual(cluster.titles, []);
   });
 
+  it('name the options in which servers differ', () => {
+    const usual = { 'read-mode': 'lease', 'election-timeout-ms': '1000' };
+    for (const server of [1, 2]) cluster.vitals(server).commonOptions = usual;
+    assert.deepEqual(cluster.titles, []);
+    cluster.vitals(3).commonOptions = { ...usual, 'election-timeout-ms': '5000' };
+    assert.deepEqual(cluster.titles, ['warning: The servers differ in election-timeout-ms']);
+    assert.match(first().detail!, /1000 on servers 1 and 2; 5000 on server 3\.$/);
+  });
+
+  it('say that Holt could not decrypt its backups', () => {
+    cluster.vitals(2).lacksKeyFile = true;
+    assert.deepEqual(cluster.titles, [
+      'failure: Holt cannot restore what is encrypted on server 2',
+    ]);
+  });
+
   it('warn of too few voters, with advice that depends on the repair setting', () => {
     Object.assign(cluster.status, { redundancy: { failuresTolerated: 0, degradedGroups: [2] } });
     assert.deepEqual(cluster.titles, ['warning: Group 2 has too few voters']);

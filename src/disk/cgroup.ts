@@ -2,8 +2,15 @@
 // limit may be on any of its ancestors, such as a systemd slice or a Kubernetes pod.
 
 import fs from 'node:fs';
+import os from 'node:os';
 import { join } from 'node:path';
-import { unlessHidden } from '../disk/index.js';
+import { unlessHidden } from './files.js';
+
+/** The memory that this process may use. */
+export function availableMemoryBytes(): number {
+  const reportedBytes = unlessHidden(() => process.constrainedMemory());
+  return Math.min(os.totalmem(), cgroupMemoryBytes('/', reportedBytes));
+}
 
 /**
  * The lowest memory limit that the kernel enforces; infinite without one. `reportedBytes` is

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { dirname, join } from 'node:path';
-import { cgroupCores, cgroupMemoryBytes } from '../../../src/server/cgroup.js';
+import { cgroupCores, cgroupMemoryBytes } from '../../../src/disk/cgroup.js';
 import { makeDirectory, removeDirectories } from '../../sqlite-sm/machine-fixture.js';
 
 function limitWith(
