@@ -28,6 +28,7 @@ const recallMsMax = 2000;
 
 export class BlockedClients {
   readonly #timers: Pick<Timers, 'after'>;
+  #ofThisTurn: (() => void)[] = [];
   readonly #clients = new Map<Connection, BlockedClient>();
   /** The clients whose condition has to be checked. */
   readonly #asked = new Map<Connection, () => boolean>();
@@ -90,6 +91,18 @@ export class BlockedClients {
   #close(connection: Connection): void {
     this.forget(connection);
     connection.destroy();
+  }
+
+  /** Calls back when the sockets have been read once more. The calls of a turn share the timers. */
+  afterNextTurn(timers: Pick<Timers, 'atTurnEnd'>, callback: () => void): void {
+    if (this.#ofThisTurn.push(callback) > 1) return;
+    timers.atTurnEnd(() => {
+      const due = this.#ofThisTurn;
+      this.#ofThisTurn = [];
+      timers.atTurnEnd(() => {
+        for (const each of due) each();
+      });
+    });
   }
 
   /** Something has changed: answers the clients whose condition is met. */

@@ -147,7 +147,7 @@ class BlockedPop extends BlockedCommand {
     if (stream !== undefined) return this.#join();
     // If the client has closed its socket directly after the command, Node.js reads that only in
     // the next turn. A push of this turn would go to a client that has gone, and be lost.
-    options.timers.atTurnEnd(() => options.timers.atTurnEnd(() => this.#join()));
+    options.blocked.afterNextTurn(options.timers, () => this.#join());
   }
 
   #join(): void {
