@@ -82,7 +82,10 @@ describe('Search in a cluster', () => {
       lines('HSET é:{a} ü ß ö 1', 'HSET é:{c} ö ÿ', 'FT.SEARCH å @ü:{ß} RETURN 1 ö', 'FT.INFO å'),
     );
     assert.deepEqual(found, [1, 'é:{a}', ['ö', '1']]);
-    assert.match(String(info), /^index_name,ñ,.*prefixes,é:,.*num_docs,1,.*'ÿ',.*key,é:\{c\}$/);
+    assert.match(
+      String(info),
+      /^index_name,ñ,.*prefixes,é:,.*num_docs,1,.*'ÿ',.*key,é:\{c\},word_rules,unicode$/,
+    );
   });
 
   it('has aliases, settings and the older form of a drop', async () => {

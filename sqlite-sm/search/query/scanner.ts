@@ -124,12 +124,16 @@ export class Scanner {
     return at;
   }
 
-  /** Takes the text up to `end`, which must not be empty, and removes its escapes. */
-  takeUpTo(end: number): Bytes {
+  /**
+   * Takes the text up to `end`, which must not be empty, and removes its escapes. `keepsPaths`: a
+   * backslash before a letter or digit of ASCII stays.
+   */
+  takeUpTo(end: number, keepsPaths = false): Bytes {
     if (end === this.at) throw this.error();
     const raw = this.text.slice(this.at, end);
     this.at = end;
-    return raw.includes('\\') ? raw.replace(/\\(.)/gs, '$1') : raw;
+    if (!raw.includes('\\')) return raw;
+    return raw.replace(keepsPaths ? /\\([^A-Za-z0-9])/g : /\\(.)/gs, '$1');
   }
 
   word(): Bytes {

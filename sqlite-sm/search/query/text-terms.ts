@@ -92,8 +92,8 @@ export class TextTerms {
 
   #word(): Bytes {
     const scanner = this.#scanner;
-    const isParameter = scanner.current === '$';
-    return isParameter ? scanner.termParameter() : scanner.takeUpTo(this.wordEnd());
+    if (scanner.current === '$') return scanner.termParameter();
+    return scanner.takeUpTo(this.wordEnd(), this.#definition.hasUnicodeWords);
   }
 
   *#quoted(scope: Scope): Work<Query> {

@@ -70,11 +70,14 @@ export class WordExpander {
   /** Divides what the syntax takes for one word. It has no escapes any more. */
   *piecesOf(text: Bytes): Work<Piece[]> {
     const [language, definition] = [this.#language, this.#definition];
-    if (isAscii(text) || !(isCjk(language) || definition.hasUnicodeWords)) {
+    const isPath = definition.hasUnicodeWords === true && text.includes('\\');
+    if (!isPath && (isAscii(text) || !(isCjk(language) || definition.hasUnicodeWords))) {
       return [{ text: indexedWord(text, language, definition), isCjk: false }];
     }
     const pieces: Piece[] = [];
-    const escaped = cut(text, dividedBytesMax).replace(/[^\w\x80-\xff]/g, '\\$&');
+    const escaped = cut(text, dividedBytesMax).replace(/[^\w\x80-\xff]/g, (found) =>
+      isPath && found === '\\' ? ' ' : `\\${found}`,
+    );
     yield* this.#visitWords(escaped, ({ word, bigram, isCharacter }) => {
       if (bigram !== '') pieces.at(-1)!.text += word;
       else pieces.push({ text: word, isCjk: isCharacter });

@@ -51,6 +51,11 @@ export function isWordByte(byte: number): boolean {
   return classes[byte]! >= 0;
 }
 
+/** With the Unicode rules, the backslashes of a path such as `C:\Users` separate words. */
+function isEscape(text: Bytes, at: number): boolean {
+  return text[at - 1] !== '\\' && /[^\\\r\nA-Za-z0-9]/.test(text.charAt(at + 1));
+}
+
 /** The form in which a word, without its escapes, is indexed. */
 export function normalWord(word: Bytes): Bytes {
   return cut(lowerCase(cut(word, wordBytesMax)), wordBytesMax);
@@ -125,6 +130,7 @@ export class Words {
         at = next - 1;
       }
       if (byte < 0) {
+        if (byte === backslash && this.#isUnicode && !isEscape(text, at)) byte = separator;
         if ((byte === separator || byte === lineBreak) && length > 0) break;
         if (byte === separator) this.#lastCharacter = '';
         if (byte !== backslash || at + 1 === text.length) continue;

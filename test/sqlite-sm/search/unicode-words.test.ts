@@ -17,6 +17,7 @@ describe('The Unicode rules for words', () => {
     ['“Garden” chairs—tables… Lupo’s', ['garden', 'tables', 'lupo', 'Lupo’s', '«chairs»']],
     ['¿Dónde\u00a0está\u2009eso\u200bya', ['dónde', 'está', 'eso', 'ya', '"dónde está"']],
     ['Holt™ costs 5€🌷\ufe0fnow', ['holt', '5', '€', '🌷', 'now', '5€']],
+    ['C:\\Users\\Kim \\\\host\\', ['users', 'kim', 'host', 'Users\\Kim', 'Users\\\\Kim']],
     ['\ufeffgar\u00adden', ['garden']],
     ['Straße ΟΔΟΣ ﬁle İzmir', ['STRASSE', 'οδος', 'file', 'izmir', 'straß*']],
     ['İzmir IŞIK IRMAK', ['izmir', 'ışık', 'ırmak', 'IRMAK', 'İZMİR'], 'turkish'],
