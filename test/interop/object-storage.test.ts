@@ -184,7 +184,7 @@ describe('Object storage', function () {
         if (line.includes('partNumber=1&')) sizes.push(Number(headers['content-length']));
         return false;
       };
-      const expectedBytes = 8_200_000_000;
+      const expectedBytes = 8_450_000_000;
       await store.put('planned', [large], { expectedBytes });
       assert(sizes.length === 1 && expectedBytes / sizes[0]! < 1000, `${sizes}`);
     });
