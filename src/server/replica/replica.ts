@@ -68,7 +68,7 @@ const differenceSentence =
 export type RunningReplica = Omit<Replica, 'acceptExport' | 'readings' | 'start'>;
 
 export class Replica {
-  #needsSnapshot = false;
+  #needsSnapshot: boolean;
   readonly #parts: ReplicaParts;
   readonly #context: ServerContext;
   #cancels: readonly (() => void)[] = [];
@@ -81,6 +81,8 @@ export class Replica {
 
   constructor(parts: ReplicaParts) {
     this.#parts = parts;
+    // The version may rise before the first check, when this server is the last to be upgraded.
+    this.#needsSnapshot = parts.machine.applyVersion < usersVersion;
     this.#context = replicaContext(parts);
     const { config, machine, log } = parts;
     this.#checks = new StateChecks({
