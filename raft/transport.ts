@@ -31,6 +31,8 @@ export interface TransportEvents {
   onPeerBusy?(from: ReplicaId): void;
   /** Messages that were on their way to `to` may be lost. */
   onLinkLost(to: ReplicaId): void;
+  /** @internal `peer` has closed its connections and refuses new ones, as after its exit. */
+  onPeerGone?(peer: ReplicaId): void;
   /** `from` opened a connection to send a snapshot on. The receiver of this call closes it. */
   onSnapshotConnection(from: ReplicaId, connection: Connection): void;
 }

@@ -34,6 +34,7 @@ import { Patience } from './patience.js';
 import type { Progress } from './progress.js';
 import { electionResult } from './quorum.js';
 import type { ConfirmedRound, TermReport } from './read-index.js';
+import { Succession } from './succession.js';
 import type {
   Append,
   Configuration,
@@ -108,6 +109,7 @@ export class RaftCore {
   /** With the leader that it follows. */
   readonly #patience = new Patience();
   readonly #promise: LeasePromise;
+  readonly #succession: Succession;
 
   readonly #readIndexRequests = new ReadIndexRequests();
   #reads: ConfirmedRound[] = [];
@@ -123,6 +125,7 @@ export class RaftCore {
     this.#term = options.hardState.term;
     this.#votedFor = options.hardState.votedFor;
     this.#promise = new LeasePromise(options);
+    this.#succession = new Succession(options.heartbeatTicks);
     assert(options.electionTicks > 2 * options.heartbeatTicks, 'One lost heartbeat is no election');
     // Term and log are written in parallel, and a crash may happen in between. Nothing that speaks
     // for the log's term had been sent by then (rule 1), so this replica has not voted in that
@@ -234,6 +237,7 @@ export class RaftCore {
    */
   isNextTickIdle(isCommonBeat = false): boolean {
     if (this.#role.kind === 'leader') return this.#role.isNextTickIdle(isCommonBeat);
+    if (this.#succession.isUnderWay) return false;
     return !this.#readIndexRequests.isUnderWay && this.#electionElapsed + 1 < this.#campaignTicks;
   }
 
@@ -241,6 +245,7 @@ export class RaftCore {
   mayDelayTicks(count: number): boolean {
     if (this.#role.kind === 'leader') return this.#role.mayDelayTicks;
     if (this.#role.kind !== 'follower' || this.#readIndexRequests.isUnderWay) return false;
+    if (this.#succession.isUnderWay) return false;
     return this.#electionElapsed + count < this.#campaignTicks;
   }
 
@@ -273,6 +278,8 @@ export class RaftCore {
       return;
     }
     this.#readIndexRequests.onTick(requestHeartbeatsMax * this.#options.heartbeatTicks);
+    this.#succession.onTick();
+    if (this.#takeTurn()) return;
     if (this.#electionElapsed < this.#campaignTicks || this.#promise.isEarlierBinding) return;
     this.#resetElectionTimer();
     if (this.#isPromotable()) this.#becomePreCandidate();
@@ -300,6 +307,22 @@ export class RaftCore {
     if (this.#role.kind === 'follower' && from === this.#leaderId) this.#electionElapsed = 0;
     const progress = this.progressOf(from);
     if (progress !== undefined) progress.isExcused = true;
+  }
+
+  /**
+   * `peer` has closed its connections and refuses new ones (`succession.ts`). To be called after
+   * the messages that it has sent. A promise for a lease is kept, because it may still serve reads.
+   */
+  onPeerGone(peer: ReplicaId): void {
+    if (this.#role.kind !== 'follower' || peer !== this.#leaderId) return;
+    if (this.#promise.isBinding) return;
+    this.#leaderId = undefined;
+    this.#patience.onHeard();
+    const voters = this.#configuration.voters.filter((voter) => voter !== peer);
+    const ignored = this.#succession.begin(this.id, voters, this.#options.successionShift ?? 0);
+    if (ignored?.term === this.#term + 1) this.#onPreVote(ignored);
+    // After a granted pre-vote, a campaign of its own would split the votes.
+    else this.#takeTurn();
   }
 
   /** The connection to `to` was lost, perhaps with messages that were in flight. */
@@ -662,6 +685,7 @@ export class RaftCore {
       onRefused: (follower) => this.#refused.push(follower),
     });
     this.#leaderId = this.id;
+    this.#succession.end();
   }
 
   #stepDown(): void {
@@ -722,7 +746,7 @@ export class RaftCore {
       this.#patience.onHeard();
     }
     // We lead, or hear from a leader: the candidate is cut off, not the leader.
-    if (this.#hearsFromLeader()) return;
+    if (this.#hearsFromLeader()) return this.#succession.onIgnored(message);
     const granted = message.term > this.#term && this.#log.isUpToDate(message);
     this.#send({
       kind: 'preVoteReply',
@@ -733,6 +757,19 @@ export class RaftCore {
       term: granted ? message.term : this.#term,
       granted,
     });
+    if (granted || message.term <= this.#term) return;
+    this.#succession.skipWait();
+    this.#takeTurn();
+  }
+
+  /** Returns whether it has campaigned. */
+  #takeTurn(): boolean {
+    if (!this.#succession.takeTurn() || this.isBehind) return false;
+    // With slow disks an election takes longer than a turn. Only a split vote starts it again.
+    const role = this.#role;
+    if (role.kind === 'candidate' && ![...role.votes.values()].includes(false)) return false;
+    this.#becomePreCandidate();
+    return true;
   }
 
   #onPreVoteReply(message: PreVoteReply): void {
@@ -764,6 +801,7 @@ export class RaftCore {
       // for.
       this.#role = { kind: 'follower' };
       this.#electionElapsed = 0;
+      this.#succession.end();
     }
     this.#send({ kind: 'voteReply', from: this.id, to: message.from, term: this.#term, granted });
   }
@@ -794,6 +832,7 @@ export class RaftCore {
     this.#leaderId = leaderId;
     this.#onLeaderHeard();
     this.#promise.onLeaderHeard();
+    this.#succession.end();
   }
 
   #onAppend(message: Append): void {

@@ -41,6 +41,8 @@ export interface CoreOptions {
    * that it reports for them. Without it, a leader cannot base a lease on this replica.
    */
   readonly promiseMs?: number;
+  /** Equal in all replicas of a group. It decides who campaigns first when the leader has gone. */
+  readonly successionShift?: number;
   /** The ticks that it takes to keep the promise in `hardState`. */
   readonly earlierPromiseTicks?: number;
   /**

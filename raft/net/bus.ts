@@ -139,6 +139,8 @@ const silenceMsMax = 5_000;
 const unsentBytesPerMs = 1024;
 const silenceCheckMs = 1_000;
 const redialMsMin = 50;
+/** After a link has worked. A refusal then shows that the peer has gone, and starts an election. */
+const redialMsAfterLoss = 3;
 const redialMsMax = 1_000;
 
 /** A connection that a peer dialled, and the answers to be sent on it. */
@@ -233,9 +235,16 @@ export class Bus implements Transport {
       onMessage: (incoming) => this.#onMessage(incoming),
       onHeard: () => events.onLinkAlive(replicaId),
       onLost: () => events.onLinkLost(replicaId),
+      onRefused: () => this.#tellIfGone(replicaId),
     });
     this.#links.set(replicaId, link);
     link.dial();
+  }
+
+  /** A peer that still sends is alive, whatever happens to the other direction. */
+  #tellIfGone(peer: ReplicaId): void {
+    if (this.#isStopped || this.#accepted.has(peer)) return;
+    if (this.#links.get(peer)?.isRefused === true) this.#events!.onPeerGone?.(peer);
   }
 
   send(outgoing: OutgoingMessage): void {
@@ -417,6 +426,7 @@ export class Bus implements Transport {
       queue.drop();
       this.#accepted.delete(peer);
       this.#event('info', `connection from the peer closed: ${reason}`, peer);
+      this.#tellIfGone(peer);
     });
     connection.onData((chunk) => this.#onPeerBytes(connection, reader, peer, chunk));
     // The reader copies what it needs.
@@ -447,6 +457,7 @@ interface DialledLinkEvents {
   onMessage(incoming: IncomingMessage): void;
   onHeard(): void;
   onLost(): void;
+  onRefused(): void;
 }
 
 /** The connection that this replica dials to one peer, again whenever it is lost. */
@@ -457,6 +468,7 @@ class DialledLink {
   readonly #queue = new OutgoingQueue();
   #connection: Connection | undefined;
   #isUp = false;
+  #isRefused = false;
   #isStopped = false;
   #redialMs = redialMsMin;
   #cancelRedial: (() => void) | undefined;
@@ -484,6 +496,11 @@ class DialledLink {
     return this.#isUp;
   }
 
+  /** The last attempt has found that nothing listens at the address. */
+  get isRefused(): boolean {
+    return this.#isRefused;
+  }
+
   /** When the connection was established. Wall clock. */
   get sinceMs(): number {
     return this.#sinceMs;
@@ -506,6 +523,8 @@ class DialledLink {
     this.#cancelRedial = undefined;
     if (this.#isStopped) return;
     this.#options.network.connect(this.#peer, (error, connection) => {
+      this.#isRefused = error?.message.includes('ECONNREFUSED') === true;
+      if (this.#isRefused && !this.#isStopped) this.#events.onRefused();
       if (error !== undefined) return this.#redial(error.message);
       if (this.#isStopped) return connection!.destroy();
       this.#greet(connection!);
@@ -631,6 +650,10 @@ class DialledLink {
     this.#queue.drop();
     if (this.#isStopped) return;
     if (wasUp) this.#events.onLost();
+    // A peer that closes each connection at once must not be dialled without a pause.
+    if (wasUp && this.#options.clock.wallMs() - this.#sinceMs > redialMsMin) {
+      this.#redialMs = redialMsAfterLoss;
+    }
     this.#redial(wasUp ? `connection lost: ${reason}` : reason);
   }
 

@@ -173,6 +173,8 @@ export class RaftNode {
   readonly #tickTimer: TickTimer;
 
   #inbox: IncomingMessage[] = [];
+  /** They are handled after the inbox, whose heartbeats would bring a dead leader back. */
+  readonly #gonePeers: ReplicaId[] = [];
   #isTurnScheduled = false;
   /** The owner was told of commits up to this index. */
   #announcedIndex: LogIndex = 0;
@@ -253,6 +255,10 @@ export class RaftNode {
       },
       onLinkLost: (to) => {
         this.#core.onLinkLost(to);
+        this.#schedule();
+      },
+      onPeerGone: (peer) => {
+        this.#gonePeers.push(peer);
         this.#schedule();
       },
       onSnapshotConnection: (from, connection) => this.#exchange.receive(from, connection),
@@ -693,6 +699,7 @@ export class RaftNode {
     const inbox = this.#inbox;
     this.#inbox = [];
     for (const incoming of inbox) this.#step(incoming);
+    while (this.#gonePeers.length > 0) this.#core.onPeerGone(this.#gonePeers.pop()!);
     const isTick = this.#tickTimer.tick();
     this.#leadership.notice();
     if (!this.#writer.isBusy) this.#proposals.sealIfDue();
@@ -861,6 +868,7 @@ export class RaftNode {
       appendEntriesMax,
       usesLease: options.readMode === 'lease',
       ...promiseOptions(electionTicks, tickMs, voteFile.hardState.promiseMs),
+      successionShift: identity.group,
       catchupMargin: options.catchupMargin,
     });
   }

@@ -52,6 +52,11 @@ export class SimNetwork {
   overtaking = 0;
   /** Share of messages that arrive when their sender has long gone on, after up to two seconds. */
   straggling = 0;
+  /**
+   * Share of broken links after which the dialler is refused, and so takes its peer for gone. A
+   * firewall does that although the peer still runs.
+   */
+  refusals = 0;
   /** Directions in which everything vanishes, as `from>to`. */
   readonly #cuts = new Set<string>();
   /** Directions in which everything is held up, and then arrives after all. */
@@ -198,7 +203,15 @@ export class SimNetwork {
     const to = link.to.end.identity.replicaId;
     link.close();
     if (this.#ends.get(from) === link.from) link.from.events?.onLinkLost(to);
+    if (this.refusals > 0 && this.#world.random() < this.refusals) this.#refuse(link.from, to);
     this.#relinkLater(from, to);
+  }
+
+  #refuse(dialler: SimTransport, peer: ReplicaId): void {
+    this.#world.after(2 * this.delayMsMax * this.#world.random(), () => {
+      const isUp = this.#ends.get(dialler.end.identity.replicaId) === dialler;
+      if (isUp) dialler.events?.onPeerGone?.(peer);
+    });
   }
 
   #relinkLater(from: ReplicaId, to: ReplicaId): void {

@@ -6,7 +6,8 @@
 // the two: `Tests: raft/core/log.test.js`. What shows where there are several groups says
 // `Groups: 3` there, what needs searching clients has the line `Clients: searches`, and what needs
 // an archive has `Archive: yes`, and one that needs cold data `Cold: yes`. `Clients: scans` and
-// `Clients: feeds` select those modes, and `Disks: finite` gives the disks a size.
+// `Clients: feeds` select those modes, `Disks: finite` gives the disks a size, and with
+// `Links: refused` followers take a broken link for the end of their leader.
 //
 // The text of comments does not count: each is one empty comment in the copy and in the
 // differences, so that a patch still fits when a comment next to it has changed.
@@ -54,6 +55,7 @@ export function allMutants(): readonly Mutant[] {
           ...(/^Clients: feeds$/m.test(next) && { feeds: true }),
           ...(/^Cold: yes$/m.test(next) && { cold: true }),
           ...(/^Disks: finite$/m.test(next) && { disks: true }),
+          ...(/^Links: refused$/m.test(next) && { refusals: true }),
           ...(/^Archive: yes$/m.test(next) && { archive: true }),
         },
       };

@@ -27,6 +27,7 @@ export class AwakeTransport implements Transport {
       onMessage: (incoming) => timers.run(() => events.onMessage(incoming)),
       onLinkAlive: (from) => timers.run(() => events.onLinkAlive(from)),
       onLinkLost: (to) => timers.run(() => events.onLinkLost(to)),
+      onPeerGone: (peer) => timers.run(() => events.onPeerGone?.(peer)),
       onSnapshotConnection: (from, connection) => {
         const awake = new AwakeConnection(connection, timers);
         timers.run(() => events.onSnapshotConnection(from, awake));

@@ -80,6 +80,10 @@ const given = await yargs(hideBin(process.argv))
     type: 'boolean',
     describe: 'Disks have a finite size, a writer floods the log, and a follower is slow',
   })
+  .option('refusals', {
+    type: 'boolean',
+    describe: 'Most broken links are refused afterwards, so followers elect without a timeout',
+  })
   .option('searches', {
     type: 'boolean',
     describe: 'Short runs in which clients write documents, change indexes and search',
@@ -115,6 +119,7 @@ const changes: PlanChanges = {
   ...(given.allTypes === true && { allTypes: true }),
   ...(given.cold === true && { cold: true }),
   ...(given.disks === true && { disks: true }),
+  ...(given.refusals === true && { refusals: true }),
   ...(given.threads === true && { threads: true }),
   ...(given.variedClients === true && { variedClients: true }),
   ...(given.searches === true && { searches: true }),

@@ -116,6 +116,8 @@ export interface Plan {
   readonly feeds?: FeedPlan;
   /** The disks have a size, and a writer floods the log. */
   readonly disks?: DiskPlan;
+  /** Most broken links are refused afterwards. */
+  readonly hasRefusals?: true;
   /** Uploaders copy the logs to a bucket. */
   readonly archive?: ArchivePlan;
   /** How often each comes, in a second. */
@@ -146,6 +148,7 @@ export interface PlanChanges {
   readonly allTypes?: true;
   readonly cold?: true;
   readonly disks?: true;
+  readonly refusals?: true;
   readonly scans?: true;
   readonly feeds?: true;
 }
@@ -289,6 +292,7 @@ function changed(drawn: Plan, changes: PlanChanges): Plan {
     rates,
     ...(changes.fatalCommands && { hasFatalCommands: true }),
     ...(changes.threads && { hasThreads: true }),
+    ...(changes.refusals && { hasRefusals: true }),
   };
 }
 
@@ -395,6 +399,7 @@ export function changeWords(changes: PlanChanges): string[] {
   if (changes.feeds) words.push('--feeds');
   if (changes.cold) words.push('--cold');
   if (changes.disks) words.push('--disks');
+  if (changes.refusals) words.push('--refusals');
   if (changes.threads) words.push('--threads');
   if (changes.variedClients) words.push('--varied-clients');
   if (changes.searches) words.push('--searches');

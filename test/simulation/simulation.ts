@@ -214,6 +214,7 @@ class Simulation {
     this.#plan = plan;
     this.#transcript = transcript;
     const network = new SimNetwork(world);
+    if (plan.hasRefusals) network.refusals = 0.8;
     const events = new MetadataUpdates(world);
     const hasEmptyGroup = (plan.searches ?? plan.feeds)?.hasEmptyGroup;
     this.#groups = groupsOf(plan.groups, hasEmptyGroup).map((group) => {

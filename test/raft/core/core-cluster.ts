@@ -336,6 +336,11 @@ export class CoreCluster {
     this.drain(id);
   }
 
+  peerGone(id: ReplicaId, peer: ReplicaId): void {
+    this.#input(id, (core) => core.onPeerGone(peer));
+    this.drain(id);
+  }
+
   linkAlive(id: ReplicaId, from: ReplicaId): void {
     this.#input(id, (core) => core.onLinkAlive(from));
     this.drain(id);

@@ -96,6 +96,7 @@ class End {
   readonly events: BusEvent[] = [];
   readonly messages: IncomingMessage[] = [];
   readonly lost: ReplicaId[] = [];
+  readonly gone: ReplicaId[] = [];
   /** How often bytes arrived. */
   alive = 0;
   /** The keys of the links that the watchdog would speak for. */
@@ -171,6 +172,7 @@ class End {
         this.alive += 1;
       },
       onLinkLost: (to) => this.lost.push(to),
+      onPeerGone: (peer) => this.gone.push(peer),
       onSnapshotConnection: (from, connection) => this.snapshots.push(new Talk(from, connection)),
     });
     bus.setPeers(options.peers ?? []);
@@ -426,9 +428,11 @@ describe('Bus', () => {
   it('dials again after a loss, and tells of it once', async () => {
     const [a, b] = await pair();
     const { port } = b.bus;
+    assert.deepEqual(a.gone, []);
     b.bus.stop();
     await until(() => a.lost.length === 1);
     assert(!a.bus.isLinked(idB));
+    await until(() => a.gone.includes(idB));
     // Sent without a link: dropped, not kept for later.
     a.say(1, idB);
     const again = end(idB);
