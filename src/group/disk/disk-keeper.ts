@@ -27,6 +27,8 @@ import {
   logBytesPerSecond,
   needsSnapshot,
   type SnapshotTiming,
+  secondsByTimed,
+  type TimedSnapshot,
 } from './log-pace.js';
 
 /** What only the file system can tell. */
@@ -116,7 +118,7 @@ export class DiskKeeper implements LogSpace, Backlog {
   #begunAtMs = Number.NEGATIVE_INFINITY;
   #stuckSinceMs: number | undefined;
   /** How long snapshots have taken lately, and how large the last one was. */
-  #timed: { readonly seconds: number; readonly bytes: number } | undefined;
+  #timed: TimedSnapshot | undefined;
 
   constructor(options: DiskKeeperOptions) {
     this.#options = options;
@@ -186,19 +188,12 @@ export class DiskKeeper implements LogSpace, Backlog {
 
   onSnapshotTaken(bytes: number, milliseconds: number): void {
     const { limits } = this.account;
-    const timedSeconds = this.#timedSecondsFor(limits?.own.databaseBytes ?? bytes);
+    const timedSeconds = secondsByTimed(this.#timed, limits?.own.databaseBytes ?? bytes);
     const keptSeconds =
       timedSeconds === undefined
         ? keptAssumptionShare * (limits === undefined ? 0 : assumedSnapshotSeconds(limits))
         : keptTimeShare * timedSeconds;
     this.#timed = { seconds: Math.max(milliseconds / 1000, keptSeconds), bytes };
-  }
-
-  /** A time says little about a database that has grown or shrunk much since. */
-  #timedSecondsFor(databaseBytes: number): number | undefined {
-    if (this.#timed === undefined) return undefined;
-    const ratio = databaseBytes / this.#timed.bytes;
-    return ratio > 1 / 2 && ratio < 2 ? this.#timed.seconds : undefined;
   }
 
   #hasLessRoomThan(share: number): boolean {
@@ -272,7 +267,7 @@ export class DiskKeeper implements LogSpace, Backlog {
     const { node, followers } = this.#parts!;
     return {
       expectedSeconds:
-        this.#timedSecondsFor(balance.own.databaseBytes) ?? assumedSnapshotSeconds(balance),
+        secondsByTimed(this.#timed, balance.own.databaseBytes) ?? assumedSnapshotSeconds(balance),
       elapsedSeconds: (node.snapshotStatus.takingMs ?? 0) / 1000,
       transferSeconds: followers.transferSeconds,
     };

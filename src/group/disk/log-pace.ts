@@ -16,6 +16,11 @@ export interface SnapshotTiming {
   readonly transferSeconds: number;
 }
 
+export interface TimedSnapshot {
+  readonly seconds: number;
+  readonly bytes: number;
+}
+
 /** Below this share of the allowance, writes are never slowed. */
 const softShare = 1 / 4;
 /** From this share on, snapshots are taken whether they are due or not. */
@@ -30,6 +35,19 @@ const assumedBytesPerSecond = 40 * 1024 * 1024;
 /** The groups of a server share the threads for snapshots, and often begin theirs together. */
 export function assumedSnapshotSeconds({ total }: Balance): number {
   return 1 + total.databaseBytes / assumedBytesPerSecond;
+}
+
+/**
+ * How long the next snapshot will take. The first one of a growing database is quick, and the next
+ * would begin too late by its time. Undefined if the size has changed too much to tell.
+ */
+export function secondsByTimed(
+  timed: TimedSnapshot | undefined,
+  databaseBytes: number,
+): number | undefined {
+  if (timed === undefined) return undefined;
+  const ratio = databaseBytes / timed.bytes;
+  return ratio > 1 / 2 && ratio < 2 ? Math.max(1, ratio) * timed.seconds : undefined;
 }
 
 export function isPastSoftLimit({ total, allowanceBytes }: Balance): boolean {

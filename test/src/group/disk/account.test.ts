@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import { DiskAccount, type DiskReading } from '../../../../src/group/disk/account.js';
 import { ClaimTable } from '../../../../src/group/disk/claim-table.js';
-import { logBytesPerSecond, needsSnapshot } from '../../../../src/group/disk/log-pace.js';
+import {
+  logBytesPerSecond,
+  needsSnapshot,
+  secondsByTimed,
+} from '../../../../src/group/disk/log-pace.js';
 import { leastAllowanceBytes, leastDiskBytes } from '../../../../src/group/disk/plan.js';
 
 const MiB = 1024 ** 2;
@@ -200,5 +204,14 @@ describe('The pace of the log', () => {
     const { rates, count } = run(() => 20, 15 * MiB);
     assert.deepEqual([...new Set(rates)], [15]);
     assert(count <= 7, `${count} snapshots`);
+  });
+});
+
+describe('The expected time of a snapshot', () => {
+  it('grows with the database, and does not shrink with it', () => {
+    const seconds = [400, 800, 1500, 2500].map((bytes) =>
+      secondsByTimed({ seconds: 10, bytes: 1000 }, bytes),
+    );
+    assert.deepEqual(seconds, [undefined, 10, 15, undefined]);
   });
 });
