@@ -5,7 +5,9 @@
 //
 // Root may do so, and others where the kernel has user namespaces for them.
 
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { Failure } from '../../cluster-scripts/failure.js';
 
 const unshare = [
   'unshare',
@@ -45,4 +47,26 @@ export function findEnclosure(): Enclosure {
     reason ||= error?.message ?? stderr.trim().split('\n')[0]!;
   }
   return { reason };
+}
+
+/**
+ * Runs this program again in an enclosure, and exits as it does. It returns only in there. The
+ * program inside is told to end when this one does, in whatever way. Throws `Failure`.
+ */
+export async function continueEnclosed(): Promise<void> {
+  if (process.env.HOLT_ENCLOSED !== undefined) {
+    process.stdin.on('end', () => process.exit(1)).resume();
+    return;
+  }
+  const enclosure = findEnclosure();
+  if ('reason' in enclosure) throw new Failure(`cannot create namespaces: ${enclosure.reason}`);
+  const [program, ...args] = [...enclosure.prefix, ...process.argv];
+  const child = spawn(program!, args, {
+    env: { ...process.env, HOLT_ENCLOSED: '1' },
+    stdio: ['pipe', 'inherit', 'inherit'],
+    // Ctrl-C would have `unshare` kill it before it has thawed and removed its disks.
+    detached: true,
+  });
+  const [code] = await once(child, 'exit');
+  process.exit(code ?? 1);
 }

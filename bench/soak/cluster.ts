@@ -18,7 +18,7 @@ import { assertPortsFree } from '../../cluster-scripts/ports.js';
 import { parseInfo } from '../../cluster-scripts/replica-info.js';
 import { AdminClient } from '../../src/client/index.js';
 import { atEnd } from '../cleanup.js';
-import { FixedDisk } from './disk.js';
+import { FixedDisk } from '../hosts/disk.js';
 
 export interface ClusterSetup {
   /** For the images of the disks, and their mount points. */
@@ -128,6 +128,16 @@ export class SoakCluster {
       await sleep(200);
     }
     throw new Failure(`group ${group} has no leader`);
+  }
+
+  /** The sum of the terms of all groups, which every election and handover raises. */
+  async terms(): Promise<number> {
+    let sum = 0;
+    for (let group = 1; group <= this.#setup.groups; group += 1) {
+      const info = await this.info(portOf(await this.leader(group), group), 'raft');
+      sum += Number(info?.get('raft_term'));
+    }
+    return sum;
   }
 
   /** Undefined when the port does not answer. */

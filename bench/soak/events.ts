@@ -25,7 +25,7 @@ export const eventKinds: Readonly<Record<string, EventKind>> = {
     takesSize: true,
     async run(cluster, bytes) {
       const { disk, child } = await followerOf(cluster);
-      disk.slowDown(child!.pid!, bytes);
+      disk.slowDown(child!.pid!, { bytesPerSecond: bytes });
     },
   },
   'freeze-follower': {

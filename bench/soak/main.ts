@@ -8,6 +8,8 @@ import { hideBin } from 'yargs/helpers';
 import { Failure, UsageError } from '../../cluster-scripts/failure.js';
 import { holtProgram } from '../../cluster-scripts/local-cluster.js';
 import { makeDirectory } from '../directory.js';
+import { continueEnclosed } from '../hosts/enclosure.js';
+import { run } from '../hosts/run.js';
 import { grouped } from '../number-text.js';
 import { programOf } from '../peers/holt.js';
 import { eventKinds, parseEvent } from './events.js';
@@ -42,6 +44,7 @@ const args = await yargs(hideBin(process.argv))
   .option('clients', { type: 'number', describe: "Instead of the load's" })
   .option('reads', { type: 'number', describe: "Share of GETs, 0 to 1, instead of the load's" })
   .option('rate', { type: 'number', describe: 'Requests per second, instead of full speed' })
+  .option('delay', { type: 'number', default: 0, describe: 'Round trip between servers, in ms' })
   .option('at', { type: 'string', array: true, describe: 'SECOND:EVENT, see below' })
   .option('holt', {
     type: 'string',
@@ -64,6 +67,9 @@ const args = await yargs(hideBin(process.argv))
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 
 try {
+  if (!(args.delay >= 0)) throw new UsageError('--delay takes a number of milliseconds');
+  // The delay is a rule of the loopback device, which other programs must not share.
+  if (args.delay > 0) await continueEnclosed().then(() => run('ip', 'link', 'set', 'lo', 'up'));
   const setup = givenSetup();
   say(setup.title);
   const sayFloor = async (): Promise<void> => {
@@ -108,6 +114,7 @@ function givenSetup(): SoakSetup {
     load,
     seconds,
     rate,
+    roundTripMs: args.delay,
     events,
     directory,
     logDirectory,

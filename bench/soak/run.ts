@@ -5,11 +5,12 @@
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { delayPorts } from '../hosts/delay.js';
+import { FixedDisk } from '../hosts/disk.js';
 import { grouped } from '../number-text.js';
 import { floor } from '../peers/floor.js';
 import { Clients } from './clients.js';
 import { type ClusterSetup, portOf, SoakCluster } from './cluster.js';
-import { FixedDisk } from './disk.js';
 import type { SoakEvent } from './events.js';
 import { Ledger } from './ledger.js';
 import type { SoakLoad } from './loads.js';
@@ -22,6 +23,8 @@ export interface SoakSetup extends Omit<ClusterSetup, 'groups'> {
   readonly load: SoakLoad;
   readonly seconds: number;
   readonly rate: number;
+  /** Between servers; 0 for no delay. */
+  readonly roundTripMs: number;
   readonly events: readonly SoakEvent[];
   readonly say: (line: string) => void;
 }
@@ -29,17 +32,20 @@ export interface SoakSetup extends Omit<ClusterSetup, 'groups'> {
 const lastRepliesMs = 10_000;
 const catchUpMs = 120_000;
 const floorSeconds = 20;
+const busPortOffset = 10_000;
 
 /** Returns what has gone wrong, as sentences. */
 export async function soak(setup: SoakSetup): Promise<string[]> {
   const { load, events, logDirectory, say } = setup;
   const cluster = await SoakCluster.start({ ...setup, groups: load.groups });
+  if (setup.roundTripMs > 0) await delayPorts(busPortsOf(cluster), setup.roundTripMs);
   const ledger = new Ledger(load.keys, load.valueBytes);
   const clients = clientsOf(setup, ledger, () => cluster.running.map((each) => portOf(each, 1)));
   await clients.fill();
   say(`${grouped(load.keys)} keys are written`);
 
   const recorder = new Recorder(cluster);
+  const termsBefore = await cluster.terms();
   const failures = await runLoad(setup, cluster, clients, recorder);
   const { samples, latencies } = recorder;
   fs.writeFileSync(join(logDirectory, 'samples.json'), JSON.stringify(samples));
@@ -55,6 +61,9 @@ export async function soak(setup: SoakSetup): Promise<string[]> {
   if (secondsWithoutWrites >= windowSeconds) failures.push('writes have stopped');
   failures.push(...cluster.exits.map((number) => `server ${number} has exited`));
   for (const { disk } of cluster.servers) disk.heal();
+  const leaderChanges = (await cluster.terms()) - termsBefore;
+  say(`changes of leader: ${leaderChanges}`);
+  if (leaderChanges > 0 && !events.some(isFault)) failures.push('a leader changed without a fault');
   failures.push(...(await checkAllKeys(cluster, clients, say)), ...ledger.wrong);
   say(`${grouped(ledger.checkedCount)} values were checked, and ${ledger.wrongCount} were wrong`);
   return failures;
@@ -78,6 +87,13 @@ export async function floorRate(setup: SoakSetup): Promise<number> {
   await clients.stop(lastRepliesMs);
   await peer.dispose();
   return requests / floorSeconds;
+}
+
+/** Those of the metadata group and of the replicas. */
+function busPortsOf({ servers }: SoakCluster): number[] {
+  return servers
+    .flatMap(({ basePort, replicas }) => [basePort, ...replicas.map((each) => each.clientPort)])
+    .map((port) => port + busPortOffset);
 }
 
 function clientsOf({ load, rate }: SoakSetup, ledger: Ledger, ports: () => number[]): Clients {

@@ -4,10 +4,14 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import { join } from 'node:path';
+import { atEnd } from '../../bench/cleanup.js';
+import { FixedDisk } from '../../bench/hosts/disk.js';
+import type { HostNetwork, Place } from '../../bench/hosts/network.js';
 import type { SlotRange } from '../../sqlite-sm/index.js';
 import { isSettled } from '../../src/cli/settled.js';
 import type { ClusterStatus } from '../../src/metadata/status.js';
 import { pause, within } from '../interop/eventually.js';
+import { freeBasePorts } from '../interop/free-ports.js';
 import type { RespConnection } from '../interop/resp-connection.js';
 import { type ProgramResult, runProgram } from '../interop/run-program.js';
 import { mountSmallDisk } from '../interop/small-disk.js';
@@ -21,7 +25,6 @@ import {
   throwUnlessUnreachable,
 } from './chaos-server.js';
 import { basePortGroup, Layout } from './layout.js';
-import type { Network } from './network.js';
 
 export interface ClusterOptions {
   readonly directory: string;
@@ -29,7 +32,13 @@ export interface ClusterOptions {
   readonly groupCount: number;
   /** Of each group. */
   readonly replicaCount: number;
-  readonly network: Network;
+  /** Undefined: the servers have ports of this machine. */
+  readonly network: HostNetwork | undefined;
+  /** Each server gets a file system of its own. */
+  readonly hasDisks: boolean;
+  /** The `holt` command with which the first servers begin, and more options for all. */
+  readonly program: string;
+  readonly more: readonly string[];
   /** The server whose disk is small; undefined: none. */
   readonly smallDiskOf: number | undefined;
   /** Large values, for which that disk needs more space. */
@@ -46,8 +55,15 @@ const pollMs = 100;
 const settledStates: readonly string[] = ['leader', 'voter', 'behind'];
 /** For each group, with logs and snapshots of the least size, and the keys of some hours. */
 const smallDiskMiB = 96;
+const diskMiB = 4096;
+
+export function archiveIn(directory: string): string {
+  return join(directory, 'archive');
+}
 
 export class ChaosCluster {
+  /** How many hosts have lost their power. */
+  powerCuts = 0;
   readonly #options: ClusterOptions;
   /** Their numbers. */
   readonly groups: readonly number[];
@@ -56,19 +72,21 @@ export class ChaosCluster {
   #numbers: number;
 
   static async start(options: ClusterOptions): Promise<ChaosCluster> {
-    const { directory, serverCount, groupCount, replicaCount, smallDiskOf } = options;
+    const { directory, serverCount, groupCount, replicaCount, program } = options;
     const cluster = new ChaosCluster(options);
-    for (let number = 1; number <= serverCount; number += 1) await cluster.#add(number);
+    for (let number = 1; number <= serverCount; number += 1) await cluster.#add(number, program);
     const addresses = cluster.#servers.flatMap(({ place }) => [
       '--server',
       `${place.host}:${place.basePort}`,
     ]);
     const layout = ['--groups', `${groupCount}`, '--replicas', `${replicaCount}`];
-    const made = await runHolt(['init', '--dir', directory, ...layout, ...addresses]);
+    const made = await runHolt(
+      ['init', '--dir', directory, ...layout, ...addresses],
+      60_000,
+      program,
+    );
     assert.equal(made.code, 0, made.stderr);
-    const small = cluster.#servers.find(({ number }) => number === smallDiskOf);
-    const diskMiB = smallDiskMiB * groupCount + 10 * options.largeMiB;
-    if (small !== undefined) await mountSmallDisk(small, `${diskMiB}m`);
+    for (const server of cluster.#servers) await cluster.#mountDisk(server);
     await cluster.startAll();
     await within(healMsMax, 'a server tells of the cluster', () => cluster.look());
     await cluster.healed();
@@ -81,16 +99,47 @@ export class ChaosCluster {
     this.#numbers = options.serverCount;
   }
 
-  async #add(number: number): Promise<ChaosServer> {
-    const { directory: parent, network, onDeath } = this.#options;
-    const place = await network.add(number);
-    const server = new ChaosServer({ parent, number, place, onDeath });
+  async #add(number: number, program: string): Promise<ChaosServer> {
+    const { directory: parent, network, more, onDeath } = this.#options;
+    const place = network?.add(number) ?? (await this.#placeOnLoopback());
+    const server = new ChaosServer({ parent, number, place, program, more, onDeath });
     this.#servers.push(server);
     return server;
   }
 
-  get network(): Network {
-    return this.#options.network;
+  async #placeOnLoopback(): Promise<Place> {
+    const [basePort] = await freeBasePorts(1, this.groups.length);
+    return { host: '127.0.0.1', basePort: basePort!, prefix: [] };
+  }
+
+  /** Moves the directory of a new server to its disk. ext4 and XFS take turns. */
+  async #mountDisk(server: ChaosServer): Promise<void> {
+    const { hasDisks, groupCount, largeMiB } = this.#options;
+    const { directory, number } = server;
+    const isSmall = server === this.smallDisk;
+    const mebibytes = isSmall ? smallDiskMiB * groupCount + 10 * largeMiB : diskMiB;
+    if (!hasDisks) {
+      if (!isSmall) return;
+      await mountSmallDisk(server, `${mebibytes}m`);
+      atEnd(() => spawnSync('umount', ['--lazy', directory]));
+      return;
+    }
+    const aside = `${directory}.aside`;
+    fs.renameSync(directory, aside);
+    // XFS needs 300 MiB.
+    const type = isSmall || number % 2 === 0 ? 'ext4' : 'xfs';
+    server.disk = new FixedDisk(`${directory}.img`, directory, mebibytes * 1024 ** 2, type);
+    fs.cpSync(aside, directory, { recursive: true });
+    fs.rmSync(aside, { recursive: true });
+    spawnSync('sync', ['--file-system', directory]);
+  }
+
+  get network(): HostNetwork {
+    return this.#options.network ?? assert.fail('Nothing can be done to the links of this machine');
+  }
+
+  get damaged(): ChaosServer | undefined {
+    return this.#servers.find(({ isDamaged, isRetired }) => isDamaged && !isRetired);
   }
 
   /** Those that are members, or are about to be. */
@@ -102,11 +151,23 @@ export class ChaosCluster {
     return this.#servers.find(({ number }) => number === this.#options.smallDiskOf);
   }
 
-  /** For the end of this process, where nothing can be waited for. */
-  killNow(): void {
-    for (const server of this.#servers) server.killNow();
-    const { smallDisk } = this;
-    if (smallDisk !== undefined) spawnSync('umount', ['--lazy', smallDisk.directory]);
+  /** The hosts lose their power at the same moment. Their servers are not started again. */
+  async cutPower(hosts: readonly ChaosServer[]): Promise<void> {
+    const servers = hosts.filter(
+      ({ disk, isPowerless, isGone }) => disk && !isPowerless && !isGone,
+    );
+    // A server that ran on would find that its disk fails, and could tell the others.
+    for (const server of servers) server.pause();
+    for (const server of servers) {
+      server.isPowerless = true;
+      server.disk!.cutPower();
+    }
+    await Promise.all(servers.map((server) => server.end('SIGKILL')));
+    for (const server of servers) {
+      if (!server.isGone) server.disk!.restorePower();
+      server.isPowerless = false;
+    }
+    this.powerCuts += servers.length;
   }
 
   async startAll(): Promise<void> {
@@ -186,14 +247,28 @@ export class ChaosCluster {
   /** Starts a new server, which has no replica yet. */
   async join(member: ChaosServer): Promise<ChaosServer> {
     this.#numbers += 1;
-    const server = await this.#add(this.#numbers);
+    const server = await this.#add(this.#numbers, holtPath);
     server.isJoining = true;
     fs.mkdirSync(server.directory);
     const secret = fs.readFileSync(join(member.directory, 'bus-secret'));
     fs.writeFileSync(join(server.directory, 'bus-secret'), secret, { mode: 0o600 });
+    await this.#mountDisk(server);
     server.launch(['--join', member.baseAddress, '--join-as', server.baseAddress]);
     await server.joined();
     return server;
+  }
+
+  /** A new server joins, and `healed` then removes this one, which is not started again. */
+  async retire(server: ChaosServer): Promise<void> {
+    server.isRetired = true;
+    server.isLeaving = true;
+    await server.end('SIGKILL');
+    const others = this.#servers.filter(({ isLeaving }) => !isLeaving);
+    await Promise.all(others.map((other) => other.started()));
+    await within(healMsMax, 'the metadata group has a leader', async () => {
+      return (await this.look()) && this.#layout!.status.isCurrent;
+    });
+    (await this.join(others[0]!)).isJoining = false;
   }
 
   /**
@@ -247,9 +322,11 @@ export class ChaosCluster {
       if (server.isGone) continue;
       this.#servers.splice(this.#servers.indexOf(server), 1);
       server.isGone = true;
+      server.disk?.thaw();
       await server.end('SIGKILL');
+      server.disk?.dispose();
       fs.rmSync(server.directory, { recursive: true, force: true });
-      await this.network.remove(server.number);
+      await this.#options.network?.remove(server.number);
     }
     return removed.length;
   }
@@ -322,8 +399,9 @@ export class ChaosCluster {
 
   /** Faults are over: undoes what is left of them. */
   async heal(): Promise<void> {
-    await this.network.heal();
+    await this.#options.network?.heal();
     for (const server of this.#servers) {
+      server.disk?.heal();
       // How far it came is unknown. It may vote in some groups, so it is removed as others are.
       if (server.isJoining) server.isLeaving = true;
       server.resume();
@@ -368,8 +446,12 @@ export class ChaosCluster {
   }
 }
 
-export function runHolt(args: readonly string[], deadlineMs = 60_000): Promise<ProgramResult> {
-  return runProgram(process.execPath, [holtPath, ...args], {
+export function runHolt(
+  args: readonly string[],
+  deadlineMs = 60_000,
+  program = holtPath,
+): Promise<ProgramResult> {
+  return runProgram(process.execPath, [program, ...args], {
     environment: { ...process.env, HOLT_REQUIREPASS: password },
     deadlineMs,
   });

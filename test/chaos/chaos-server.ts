@@ -5,10 +5,12 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { atEnd } from '../../bench/cleanup.js';
+import type { FixedDisk } from '../../bench/hosts/disk.js';
+import type { Place } from '../../bench/hosts/network.js';
 import { within } from '../interop/eventually.js';
 import { ConnectionLost, RespConnection } from '../interop/resp-connection.js';
 import { basePortGroup } from './layout.js';
-import type { Place } from './network.js';
 
 /** `holt`, compiled beside this file. */
 export const holtPath = fileURLToPath(new URL('../../src/holt.cjs', import.meta.url));
@@ -43,6 +45,9 @@ export interface ServerOptions {
   readonly parent: string;
   readonly number: number;
   readonly place: Place;
+  /** The `holt` command with which it begins, and more options for it. */
+  readonly program: string;
+  readonly more: readonly string[];
   /** It ended, although the plan did not end it. */
   readonly onDeath: (server: ChaosServer, words: string) => void;
 }
@@ -52,6 +57,10 @@ export class ChaosServer {
   readonly directory: string;
   readonly place: Place;
   readonly logPath: string;
+  program: string;
+  /** Undefined where there are no loop devices. */
+  disk: FixedDisk | undefined;
+  readonly #more: readonly string[];
   readonly #clockFile: string;
   readonly #onDeath: ServerOptions['onDeath'];
   /** Where it answers, by group, as far as is known; at first there is only the base port. */
@@ -67,8 +76,16 @@ export class ChaosServer {
   isLeaving = false;
   /** It is no member any more, and its directory is gone. */
   isGone = false;
+  /** One of its files was changed: it may end by itself. */
+  isDamaged = false;
+  /** It is not started any more, and waits to be removed. */
+  isRetired = false;
+  /** Its file system is shut down, and is about to be mounted again. */
+  isPowerless = false;
 
-  constructor({ parent, number, place, onDeath }: ServerOptions) {
+  constructor({ parent, number, place, program, more, onDeath }: ServerOptions) {
+    this.program = program;
+    this.#more = more;
     this.number = number;
     this.directory = join(parent, `server-${number}`);
     this.logPath = join(parent, `server-${number}.log`);
@@ -88,6 +105,10 @@ export class ChaosServer {
     return `${this.place.host}:${this.place.basePort}`;
   }
 
+  get pid(): number {
+    return this.#child!.pid!;
+  }
+
   get isRunning(): boolean {
     const child = this.#child;
     return child !== undefined && child.exitCode === null && child.signalCode === null;
@@ -102,10 +123,18 @@ export class ChaosServer {
 
   /** Nothing when it runs. */
   launch(more: readonly string[] = []): void {
-    if (this.isRunning || this.isGone) return;
+    if (this.isRunning || this.isGone || this.isRetired || this.isPowerless) return;
     const { host, prefix } = this.place;
-    const server = ['server', '--dir', this.directory, '--bind', host, ...serverArguments, ...more];
-    const node = [process.execPath, '--import', clockPath, holtPath, ...server];
+    const server = ['server', '--dir', this.directory, '--bind', host, ...serverArguments];
+    const node = [
+      process.execPath,
+      '--import',
+      clockPath,
+      this.program,
+      ...server,
+      ...this.#more,
+      ...more,
+    ];
     const [program, ...args] = [...prefix, ...node];
     const log = fs.openSync(this.logPath, 'a');
     const logStart = fs.fstatSync(log).size;
@@ -117,8 +146,11 @@ export class ChaosServer {
     this.#isMeantToEnd = false;
     this.#isPaused = false;
     this.#child = child;
+    // Its disk cannot be unmounted while it runs, and without an enclosure it would run on.
+    const cancelKill = atEnd(() => child.kill('SIGKILL'));
     child.once('exit', (code, signal) => {
-      if (this.#isMeantToEnd || this.isDiskFull || this.isJoining) return;
+      cancelKill();
+      if (this.#isMeantToEnd || this.isDiskFull || this.isJoining || this.isDamaged) return;
       this.#onDeath(this, `${signal ?? `exit code ${code}`}: ${this.#lastWords(logStart)}`);
     });
   }
@@ -156,12 +188,6 @@ export class ChaosServer {
     await within(stopMsMax, `server ${this.number} ends`, () => {
       return child.exitCode !== null || child.signalCode !== null;
     });
-  }
-
-  /** For the end of this process, where nothing can be waited for. */
-  killNow(): void {
-    this.#isMeantToEnd = true;
-    this.#child?.kill('SIGKILL');
   }
 
   pause(): void {

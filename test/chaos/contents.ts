@@ -27,6 +27,19 @@ export function agreedContents(
   });
 }
 
+/** What one server holds. Throws when it does not answer. */
+export async function contentsOfServer(
+  cluster: ChaosCluster,
+  server: ChaosServer,
+  keys: readonly string[],
+): Promise<ReadonlyMap<string, string>> {
+  const ofGroups = cluster.groups.map((group) => {
+    const owned = keys.filter((key) => cluster.groupOf(key) === group);
+    return contentsAt(group, server, owned);
+  });
+  return new Map((await Promise.all(ofGroups)).flatMap((contents) => [...contents]));
+}
+
 async function contentsOfGroup(
   cluster: ChaosCluster,
   group: number,

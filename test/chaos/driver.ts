@@ -10,15 +10,11 @@ const options = JSON.parse(process.argv[2]!) as RunOptions;
 const run = new ChaosRun(options);
 let isKept = false;
 
-// Without an enclosure servers would outlive this process.
+// `bench/cleanup.ts` has killed the servers and removed their disks by then.
 process.on('exit', () => {
-  run.killNow();
   if (isKept) return;
   fs.rmSync(options.directory, { recursive: true, force: true, maxRetries: 10, retryDelay: 50 });
 });
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-  process.on(signal, () => process.exit(exitCodes.interrupted));
-}
 process.stdin.on('end', () => process.exit(exitCodes.interrupted)).resume();
 
 process.on('uncaughtException', onFault);

@@ -5,30 +5,15 @@
 
 import fs from 'node:fs';
 import { join } from 'node:path';
+import { clientNode } from '../../bench/hosts/network.js';
 import { slotCount } from '../../sqlite-sm/index.js';
 import { randomInteger } from '../faults/seeded-random.js';
-import { pause } from '../interop/eventually.js';
+import { eventually, pause } from '../interop/eventually.js';
 import type { ChaosCluster } from './chaos-cluster.js';
 import { type ChaosServer, callWithin, throwUnlessUnreachable } from './chaos-server.js';
-import { clientNode } from './network.js';
-
-export interface FaultContext {
-  readonly cluster: ChaosCluster;
-  readonly random: () => number;
-  /** How long it lasts. */
-  readonly holdMs: number;
-  readonly tell: (words: string) => void;
-}
-
-/** What a run consists of. */
-export interface Surroundings {
-  /** It has wires and mounts of its own. */
-  readonly isEnclosed: boolean;
-  readonly servers: number;
-  readonly groups: number;
-  /** Of each group. */
-  readonly replicas: number;
-}
+import { drawGroup, drawServer, type FaultContext, shuffled } from './drawing.js';
+import * as ofHosts from './host-faults.js';
+import type { Surroundings } from './surroundings.js';
 
 interface Fault {
   readonly run: (context: FaultContext) => Promise<void>;
@@ -37,11 +22,12 @@ interface Fault {
 }
 
 const isEnclosed: Fault['isPossible'] = (run) => run.isEnclosed;
+const hasDisks: Fault['isPossible'] = (run) => run.hasDisks === true;
+const hasFirewall: Fault['isPossible'] = (run) => run.hasFirewall === true;
 const hasGroups: Fault['isPossible'] = ({ groups }) => groups > 1;
 const isOnAll: Fault['isPossible'] = ({ servers, replicas }) => replicas === servers;
 const isOnSome: Fault['isPossible'] = ({ servers, replicas }) => replicas < servers;
 
-const leaderChance = 0.5;
 const pauseMsMin = 100;
 const pauseMsMax = 8_000;
 /** There is another leader by then, and clients have found it. */
@@ -76,6 +62,16 @@ export const faults = {
   rebalance: { run: rebalance, isPossible: isOnSome },
   snapshot: { run: snapshot },
   lag: { run: lag },
+  powerCut: { run: ofHosts.powerCut, isPossible: hasDisks },
+  blackout: { run: ofHosts.blackout, isPossible: hasDisks },
+  freezeDisk: { run: ofHosts.freezeDisk, isPossible: hasDisks },
+  slowDisk: { run: ofHosts.slowDisk, isPossible: (run) => run.canSlowDisks === true },
+  damage: { run: ofHosts.damage, isPossible: (run) => hasDisks(run) && isOnAll(run) },
+  delay: { run: ofHosts.delay, isPossible: (run) => run.canDelay === true },
+  loss: { run: ofHosts.loss, isPossible: hasFirewall },
+  resets: { run: ofHosts.resets, isPossible: hasFirewall },
+  flap: { run: ofHosts.flap, isPossible: isEnclosed },
+  upgrade: { run: ofHosts.upgrade, isPossible: (run) => run.upgrades === true },
 } as const satisfies Record<string, Fault>;
 
 export type FaultName = keyof typeof faults;
@@ -154,24 +150,24 @@ async function split({ cluster, random, holdMs, tell }: FaultContext): Promise<v
   tell(`servers ${one}${hasClients ? ' and clients' : ''} | ${other} do not reach each other`);
   if (hasClients) one.push(clientNode);
   const pairs = one.flatMap((a) => other.map((b) => [a, b] as const));
-  await cut(cluster, pairs);
+  cut(cluster, pairs);
   await pause(holdMs);
-  await mend(cluster, pairs);
+  mend(cluster, pairs);
 }
 
 type Pair = readonly [number, number];
 
-async function cut({ network }: ChaosCluster, pairs: readonly Pair[]): Promise<void> {
+function cut({ network }: ChaosCluster, pairs: readonly Pair[]): void {
   for (const [a, b] of pairs) {
-    await network.cut(a, b);
-    await network.cut(b, a);
+    network.cut(a, b);
+    network.cut(b, a);
   }
 }
 
-async function mend({ network }: ChaosCluster, pairs: readonly Pair[]): Promise<void> {
+function mend({ network }: ChaosCluster, pairs: readonly Pair[]): void {
   for (const [a, b] of pairs) {
-    await network.mend(a, b);
-    await network.mend(b, a);
+    network.mend(a, b);
+    network.mend(b, a);
   }
 }
 
@@ -188,11 +184,11 @@ async function wakeAlone(context: FaultContext): Promise<void> {
   const ms = randomInteger(random, sleepMsMin, sleepMsMax);
   tell(`leader ${leader.number} stands still for ${ms} ms, and is alone when it goes on`);
   leader.pause();
-  await cut(cluster, pairs);
+  cut(cluster, pairs);
   await pause(ms);
   leader.resume();
   await pause(holdMs);
-  await mend(cluster, pairs);
+  mend(cluster, pairs);
 }
 
 /** What one server says reaches some of the others no more; what they say reaches it. */
@@ -207,18 +203,18 @@ async function oneWay(context: FaultContext): Promise<void> {
   const cuts = deaf.map((n): [number, number] => {
     return isMute ? [server.number, n] : [n, server.number];
   });
-  for (const [from, to] of cuts) await cluster.network.cut(from, to);
+  for (const [from, to] of cuts) cluster.network.cut(from, to);
   await pause(holdMs);
-  for (const [from, to] of cuts) await cluster.network.mend(from, to);
+  for (const [from, to] of cuts) cluster.network.mend(from, to);
 }
 
 async function unplug(context: FaultContext): Promise<void> {
   const server = await drawServer(context);
   if (server === undefined) return;
   context.tell(`server ${server.number} is unplugged`);
-  await context.cluster.network.plug(server.number, false);
+  context.cluster.network.plug(server.number, false);
   await pause(context.holdMs);
-  await context.cluster.network.plug(server.number, true);
+  context.cluster.network.plug(server.number, true);
 }
 
 async function slowLink(context: FaultContext): Promise<void> {
@@ -226,9 +222,9 @@ async function slowLink(context: FaultContext): Promise<void> {
   if (server === undefined) return;
   const rate = slowRates[randomInteger(context.random, 0, slowRates.length - 1)]!;
   context.tell(`the link of server ${server.number} has ${rate} kbit/s`);
-  await context.cluster.network.setRate(server.number, rate);
+  context.cluster.network.setRate(server.number, rate);
   await pause(context.holdMs);
-  await context.cluster.network.setRate(server.number, undefined);
+  context.cluster.network.setRate(server.number, undefined);
 }
 
 // ------------------------------------------------------------------------------------ disk
@@ -239,16 +235,18 @@ async function slowLink(context: FaultContext): Promise<void> {
  */
 async function fullDisk({ cluster, random, holdMs, tell }: FaultContext): Promise<void> {
   const server = cluster.smallDisk;
-  if (server === undefined || server.isDiskFull) return;
-  const { bavail, bsize } = fs.statfsSync(server.directory);
+  if (server === undefined || server.isDiskFull || server.disk?.isFrozen) return;
+  if (server.isPowerless) return;
+  const { bavail, bfree, bsize } = fs.statfsSync(server.directory);
   const left = random() < 0.5 ? 0 : 4 * MiB;
   tell(`the disk of server ${server.number} has ${left} bytes left`);
   server.isDiskFull = true;
   const path = join(server.directory, 'something-else');
   try {
-    fill(path, Math.max(0, bavail * bsize - left));
+    fill(path, Math.max(0, (left === 0 ? bfree : bavail) * bsize - left));
     await pause(holdMs);
   } finally {
+    await eventually('the disk has power', () => !server.isPowerless);
     fs.rmSync(path, { force: true });
     await server.startedOrEnded();
     server.launch();
@@ -441,26 +439,4 @@ async function writeMuch(
   } finally {
     connection.close();
   }
-}
-
-// ------------------------------------------------------------------------------------ drawing
-
-/** One that runs, as often as not one that leads a group. */
-async function drawServer(context: FaultContext): Promise<ChaosServer | undefined> {
-  const { cluster, random } = context;
-  const wantsLeader = random() < leaderChance;
-  const place = random();
-  const leader = wantsLeader ? await cluster.leader(drawGroup(context)) : undefined;
-  if (leader !== undefined && !leader.isJoining) return leader;
-  const running = cluster.servers.filter(({ isAwake, isJoining }) => isAwake && !isJoining);
-  return running[Math.floor(place * running.length)];
-}
-
-function drawGroup({ cluster: { groups }, random }: FaultContext): number {
-  return groups[randomInteger(random, 0, groups.length - 1)]!;
-}
-
-function shuffled<T>(items: readonly T[], random: () => number): T[] {
-  const keyed = items.map((item) => ({ item, key: random() }));
-  return keyed.sort((a, b) => a.key - b.key).map(({ item }) => item);
 }

@@ -15,15 +15,15 @@ import {
 
 export interface LargeValuesOptions {
   readonly mebibytes: number;
+  /** Between two writes of `keysAtOnce` values. */
+  readonly pauseMs: number;
   readonly seed: number;
   readonly addresses: () => readonly string[];
   readonly onFinding: (words: string) => void;
 }
 
 const valueBytes = 4096;
-/** With the pause, at most 10 MB a second. */
 const keysAtOnce = 64;
-const pauseMs = 25;
 const answerMsMax = 8_000;
 /** These certainly had no effect. */
 const refusal = /^-(?:CLUSTERDOWN|MISCONF|OOM|LOADING|TRYAGAIN|NOAUTH)/;
@@ -74,6 +74,10 @@ export class LargeValues {
     return `large values: ${this.completed} of ${this.#writeCount} writes acknowledged`;
   }
 
+  get keys(): readonly string[] {
+    return this.#histories.map((_, at) => keyAt(at));
+  }
+
   start(): void {
     this.#isStopped = false;
     this.#running = this.#run();
@@ -89,7 +93,7 @@ export class LargeValues {
   async audit(
     read: (keys: readonly string[]) => Promise<ReadonlyMap<string, string>>,
   ): Promise<void> {
-    const contents = await read(this.#histories.map((_, at) => keyAt(at)));
+    const contents = await read(this.keys);
     for (const [at, history] of this.#histories.entries()) {
       const fault = history.faultOf(contents.get(keyAt(at)));
       if (fault !== undefined) this.#options.onFinding(`${keyAt(at)} ${fault}`);
@@ -98,7 +102,7 @@ export class LargeValues {
 
   async #run(): Promise<void> {
     while (!this.#isStopped) {
-      await pause(pauseMs);
+      await pause(this.#options.pauseMs);
       const addresses = this.#options.addresses();
       const address = addresses[randomInteger(this.#random, 0, addresses.length - 1)]!;
       this.#connection ??= await openConnection(address);

@@ -9,7 +9,8 @@
 //
 // This process only makes the enclosure, starts the driver in it and removes what is left. It holds
 // the driver's standard input open: when this process exits in whatever way, the driver exits, and
-// with the driver everything inside.
+// with the driver everything inside. It must import nothing that handles signals, as
+// `bench/cleanup.ts` does.
 
 import { spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
@@ -19,7 +20,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import yargs from 'yargs';
 import { hideBin } from 'yargs/helpers';
-import { findEnclosure } from './enclosure.js';
+import { findEnclosure } from '../../bench/hosts/enclosure.js';
+import { releasedBuild } from '../released/released-build.js';
 import { exitCodes } from './exit-codes.js';
 import type { RunOptions } from './run.js';
 
@@ -46,8 +48,12 @@ const given = await yargs(hideBin(process.argv))
     type: 'number',
     default: 0,
     describe:
-      'MiB of 4 KiB values that a client overwrites; 48 for each group give large write-backs',
+      'MiB of 4 KiB values that a client overwrites at full speed; 48 for each group give large ' +
+      'write-backs. Without it, a slow client overwrites more of them than the memory holds',
   })
+  .option('upgrade', { type: 'boolean', describe: 'Begin with 0.23.2, and upgrade meanwhile' })
+  .option('lease', { type: 'boolean', describe: 'Leaders read on leases' })
+  .option('only', { type: 'string', array: true, describe: 'Only these faults of faults.ts' })
   .strict()
   .version(false)
   .check(({ seed, minutes, groups, servers, replicas = servers, 'large-values': largeMiB }) => {
@@ -76,23 +82,28 @@ const options: RunOptions = {
   replicas: given.replicas ?? given.servers,
   largeMiB: given.largeValues,
   isEnclosed: 'prefix' in enclosure,
+  earlierProgram: given.upgrade ? join(releasedBuild('0.23.2'), 'src/holt.cjs') : undefined,
+  readsOnLease: given.lease === true,
+  only: given.only,
 };
 console.log(
   `chaos: --seed ${seed} --minutes ${given.minutes} --servers ${given.servers} ` +
-    `--groups ${given.groups} --replicas ${options.replicas} --large-values ${options.largeMiB}; ` +
+    `--groups ${given.groups} --replicas ${options.replicas} --large-values ${options.largeMiB}` +
+    `${given.upgrade ? ' --upgrade' : ''}${given.lease ? ' --lease' : ''}; ` +
     'the seed makes the same plan, not the same run',
 );
 if ('reason' in enclosure) {
-  console.log(
-    `no namespaces here (${enclosure.reason}): servers on ports of this machine, ` +
-      'and no faults of network and disk',
-  );
+  console.log(`no namespaces here (${enclosure.reason}): servers on ports of this machine`);
 }
 
 const prefix = 'prefix' in enclosure ? enclosure.prefix : [];
 const node = [process.execPath, '--enable-source-maps', driverPath, JSON.stringify(options)];
 const [program, ...args] = [...prefix, ...node];
-const driver = spawn(program!, args, { stdio: ['pipe', 'inherit', 'inherit'] });
+const driver = spawn(program!, args, {
+  stdio: ['pipe', 'inherit', 'inherit'],
+  // Ctrl-C would have `unshare` kill the driver before it has thawed and removed its disks.
+  detached: true,
+});
 let interruptedWith: NodeJS.Signals | undefined;
 
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {

@@ -7,22 +7,28 @@
 // Every round is judged by itself, so memory does not grow with the minutes. What the keys of
 // earlier rounds hold is remembered, and looked at again in the end.
 
+import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { join } from 'node:path';
+import { HostNetwork } from '../../bench/hosts/network.js';
 import { commandsOf } from '../checkers/transaction.js';
 import { randomInteger, seededRandom } from '../faults/seeded-random.js';
 import { pause, within } from '../interop/eventually.js';
+import { faultsOfRestore, untilArchived } from './archive-check.js';
 import { Bank } from './bank.js';
 import { ChaosClient } from './chaos-client.js';
-import { ChaosCluster, healMsMax, runHolt } from './chaos-cluster.js';
-import { agreedContents } from './contents.js';
-import { faultNames, faults } from './faults.js';
+import { archiveIn, ChaosCluster, healMsMax, runHolt } from './chaos-cluster.js';
+import { holtPath } from './chaos-server.js';
+import { agreedContents, contentsOfServer } from './contents.js';
+import { type FaultName, faultNames, faults } from './faults.js';
+import { FeedReader } from './feed-reader.js';
 import { judge } from './judge.js';
 import { LargeValues } from './large-values.js';
+import { basePortGroup } from './layout.js';
 import { Epoch } from './load.js';
-import { LoopbackNetwork, NamespaceNetwork } from './network.js';
 import { Moments } from './recording.js';
 import { type PlannedFault, Schedule } from './schedule.js';
+import { type Abilities, findAbilities } from './surroundings.js';
 import { inSeconds, Totals } from './totals.js';
 
 export interface RunOptions {
@@ -38,6 +44,11 @@ export interface RunOptions {
   readonly largeMiB: number;
   /** It has namespaces of its own. */
   readonly isEnclosed: boolean;
+  /** The `holt` command of a release with which the servers begin. */
+  readonly earlierProgram: string | undefined;
+  readonly readsOnLease: boolean;
+  /** Undefined: all faults that are possible. */
+  readonly only: readonly string[] | undefined;
 }
 
 /** Something is wrong with Holt. */
@@ -56,9 +67,12 @@ const tickMs = 100;
 const reportMs = 5_000;
 /** One mistake is seen by many reads. */
 const findingsShown = 20;
+const damagedMsMax = 6_000;
 const errorLevel = 50;
 /** Those that were settled last. */
 const settledMax = 5_000;
+/** The large values exceed the memory by this much, unless their amount is given. */
+const coldMiB = 8;
 
 export class ChaosRun {
   readonly #options: RunOptions;
@@ -72,7 +86,9 @@ export class ChaosRun {
   #cluster: ChaosCluster | undefined;
   /** Only with several groups. */
   #bank: Bank | undefined;
-  readonly #largeValues: LargeValues | undefined;
+  #feed: FeedReader | undefined;
+  readonly #largeValues: LargeValues;
+  readonly #abilities: Abilities;
   /** Those of this round. */
   #epochs: Epoch[] = [];
   /** In use, one for each group. */
@@ -84,15 +100,19 @@ export class ChaosRun {
   constructor(options: RunOptions) {
     this.#options = options;
     const { seed, groups, largeMiB } = options;
-    const large = new LargeValues({
-      mebibytes: largeMiB,
+    this.#largeValues = new LargeValues({
+      mebibytes: this.#largeMiB,
+      // At most 10 MB a second, or 2.5.
+      pauseMs: largeMiB > 0 ? 25 : 100,
       seed,
       addresses: () => this.#cluster!.addressesFor('plain'),
       onFinding: (words) => this.#findings.push(words),
     });
-    this.#largeValues = largeMiB > 0 ? large : undefined;
     this.#random = seededRandom(seed);
-    this.#schedule = new Schedule(seed, faultNames(options));
+    const { abilities, lacks } = findAbilities(options.isEnclosed, options.directory);
+    this.#abilities = abilities;
+    this.#schedule = new Schedule(seed, this.#faultsWith(abilities));
+    if (lacks.length > 0) this.#tellLeftOut(lacks);
     const count = kinds.length * clientsOfKind * groups;
     this.#clients = Array.from({ length: count }, (_, at) => {
       const random = seededRandom(seed * 31 + at);
@@ -110,15 +130,50 @@ export class ChaosRun {
     });
   }
 
-  /** At once, for the end of this process. */
-  killNow(): void {
-    this.#cluster?.killNow();
+  /** Short values stay in memory, and the run makes more of them all the time. */
+  get #memoryMiB(): number {
+    const { minutes, groups } = this.#options;
+    return 16 + Math.ceil((minutes * groups) / 4);
+  }
+
+  get #largeMiB(): number {
+    return this.#options.largeMiB || this.#memoryMiB + coldMiB;
+  }
+
+  #faultsWith(abilities: Abilities): readonly FaultName[] {
+    const { earlierProgram, only } = this.#options;
+    const names = faultNames({
+      ...this.#options,
+      ...abilities,
+      upgrades: earlierProgram !== undefined,
+    });
+    for (const name of only ?? []) assert(name in faults, `There is no fault ${name}`);
+    const wanted = names.filter((name) => only?.includes(name) ?? true);
+    assert(wanted.length > 0, 'None of these faults is possible here');
+    return wanted;
+  }
+
+  #tellLeftOut(lacks: readonly string[]): void {
+    const all = { hasDisks: true, canSlowDisks: true, canDelay: true, hasFirewall: true };
+    const possible = this.#faultsWith(this.#abilities);
+    const names = this.#faultsWith({ ...all, isEnclosed: true });
+    const leftOut = names.filter((name) => !possible.includes(name));
+    this.#tell(`${lacks.join(', ')}: leaving out the faults ${leftOut.join(', ')}`);
+  }
+
+  get #serverOptions(): string[] {
+    const { directory, largeMiB, readsOnLease } = this.#options;
+    return [
+      ...['--archive', archiveIn(directory)],
+      ...(largeMiB > 0 ? [] : ['--value-memory', `${this.#memoryMiB}mb`]),
+      ...(readsOnLease ? ['--read-mode', 'lease'] : []),
+    ];
   }
 
   /** Throws `Violation`. */
   async run(): Promise<void> {
     const { directory, isEnclosed, servers, groups, replicas, minutes } = this.#options;
-    const network = isEnclosed ? await NamespaceNetwork.create() : new LoopbackNetwork(groups);
+    const network = isEnclosed ? new HostNetwork() : undefined;
     const smallDiskOf = isEnclosed ? randomInteger(this.#random, 1, servers) : undefined;
     this.#cluster = await ChaosCluster.start({
       directory,
@@ -127,7 +182,10 @@ export class ChaosRun {
       replicaCount: replicas,
       network,
       smallDiskOf,
-      largeMiB: this.#options.largeMiB,
+      hasDisks: this.#abilities.hasDisks === true,
+      program: this.#options.earlierProgram ?? holtPath,
+      more: this.#serverOptions,
+      largeMiB: this.#largeMiB,
       onDeath: ({ number }, words) => {
         this.#findings.push(`server ${number} ended by itself, ${words}`);
       },
@@ -135,8 +193,10 @@ export class ChaosRun {
     if (smallDiskOf !== undefined) this.#tell(`the small disk is that of server ${smallDiskOf}`);
     const watch = new Watch(this.#clients, this.#totals, (words) => this.#tell(words));
     try {
+      const onFinding = (words: string): void => void this.#findings.push(words);
+      this.#feed = new FeedReader(this.#cluster, this.#options.seed, onFinding);
+      await this.#feed.open();
       if (groups > 1) {
-        const onFinding = (words: string): void => void this.#findings.push(words);
         this.#bank = new Bank({ cluster: this.#cluster, seed: this.#options.seed, onFinding });
         await this.#bank.open();
       }
@@ -146,17 +206,21 @@ export class ChaosRun {
       await this.#end();
     } finally {
       watch.close();
+      this.#totals.powerCuts = this.#cluster.powerCuts;
       this.#readLogs();
     }
   }
 
   get summary(): readonly string[] {
     const lines = this.#totals.lines(this.#clients, this.#elapsedMs / 1000);
-    return [...lines, ...[this.#bank, this.#largeValues].flatMap((each) => each?.summary ?? [])];
+    return [
+      ...lines,
+      ...[this.#bank, this.#largeValues, this.#feed].flatMap((each) => each?.summary ?? []),
+    ];
   }
 
   get #allClients(): readonly Pick<ChaosClient, 'start' | 'stop' | 'completed'>[] {
-    return [this.#clients, this.#bank?.tellers ?? [], this.#largeValues ?? []].flat();
+    return [this.#clients, this.#bank?.tellers ?? [], this.#largeValues, this.#feed ?? []].flat();
   }
 
   // ---------------------------------------------------------------------------- a round
@@ -212,6 +276,7 @@ export class ChaosRun {
     const before = this.#allClients.map(({ completed }) => completed);
     try {
       await this.#cluster!.heal();
+      await this.#replaceDamaged();
       await this.#cluster!.healed();
       await within(healMsMax, 'every client hears an answer', () =>
         this.#allClients.every(({ completed }, at) => completed > before[at]!),
@@ -224,6 +289,24 @@ export class ChaosRun {
     const ms = performance.now() - begunAtMs;
     this.#totals.longestHealingMs = Math.max(this.#totals.longestHealingMs, ms);
     this.#tell(`  healed after ${inSeconds(ms)}`);
+  }
+
+  /** A server with a damaged file may refuse to answer. If it does answer, it must be right. */
+  async #replaceDamaged(): Promise<void> {
+    const cluster = this.#cluster!;
+    const server = cluster.damaged;
+    if (server === undefined) return;
+    await this.#largeValues.stop();
+    const read = async () =>
+      server.isRunning &&
+      (await cluster.look()) &&
+      contentsOfServer(cluster, server, this.#largeValues.keys);
+    const contents = await within(damagedMsMax, 'it answers', read).catch(() => undefined);
+    if (contents !== undefined) await this.#largeValues.audit(async () => contents);
+    this.#largeValues.start();
+    const state = contents ? 'serves' : server.isRunning ? 'does not serve' : 'has exited';
+    this.#tell(`  server ${server.number} ${state} after its damage, and is replaced`);
+    await cluster.retire(server);
   }
 
   async #judgeRound(): Promise<void> {
@@ -249,8 +332,18 @@ export class ChaosRun {
       this.#settled.delete(key);
     }
     await this.#bank?.audit((keys) => this.#agreedContents(keys));
-    await this.#largeValues?.audit((keys) => this.#agreedContents(keys));
+    await this.#largeValues.audit((keys) => this.#agreedContents(keys));
+    await this.#feed!.audit((keys) => this.#agreedContents(keys));
+    await this.#countColdReads();
     this.#stopIfWrong();
+  }
+
+  async #countColdReads(): Promise<void> {
+    for (const server of this.#cluster!.servers) {
+      const info = await server.info(basePortGroup, 'everything');
+      const reads = Number(info?.get('cold_reads') ?? 0);
+      this.#totals.coldReads = Math.max(this.#totals.coldReads, reads);
+    }
   }
 
   /** Throws `Violation` when replicas hold something else for long. */
@@ -275,7 +368,17 @@ export class ChaosRun {
       if (found === value) continue;
       this.#findings.push(`${key} was ${value} at the end of its round, and is ${found} now`);
     }
+    this.#stopIfWrong();
+    const large = await this.#agreedContents(this.#largeValues.keys);
+    await untilArchived(this.#cluster!).catch(({ message, cause }) => {
+      this.#findings.push(`${message}: ${cause}`);
+    });
+    this.#stopIfWrong();
     await this.#cluster!.endAll('SIGTERM');
+    const { directory: parent, groups } = this.#options;
+    const expected = new Map([...this.#settled, ...large]);
+    this.#findings.push(...(await faultsOfRestore(parent, groups, expected)));
+    this.#totals.restoredKeys = expected.size;
     for (const { directory } of this.#cluster!.servers) {
       const { code, stdout, stderr } = await runHolt(['verify', '--dir', directory]);
       if (code !== 0) this.#findings.push(`holt verify: ${stdout}${stderr}`);

@@ -20,8 +20,10 @@ const kindsMin = 2;
 const kindsMax = 4;
 const faultsMax = 6;
 
-/** Happens in every round where it can, so that everything else meets slots on the move. */
-const everyRound: FaultName = 'moveSlots';
+/** These happen in every round where they can, so that everything else meets them. */
+const everyRound: readonly FaultName[] = ['moveSlots', 'upgrade'];
+/** Damage may cost a server for good. Together with the loss of another, no majority is left. */
+const notWithDamage: readonly FaultName[] = ['replace', 'exchange'];
 
 /**
  * Kinds are dealt like cards: none comes again before all others came, so that short runs have all.
@@ -38,10 +40,13 @@ export class Schedule {
 
   /** In the order in which they begin. */
   nextRound(): readonly PlannedFault[] {
-    const kinds = Array.from({ length: randomInteger(this.#random, kindsMin, kindsMax) }, () =>
+    const dealt = Array.from({ length: randomInteger(this.#random, kindsMin, kindsMax) }, () =>
       this.#deal(),
     );
-    if (this.#names.includes(everyRound) && !kinds.includes(everyRound)) kinds.push(everyRound);
+    const kinds = dealt.filter(
+      (name) => !(dealt.includes('damage') && notWithDamage.includes(name)),
+    );
+    kinds.push(...everyRound.filter((name) => this.#names.includes(name) && !kinds.includes(name)));
     const count = randomInteger(this.#random, kinds.length, faultsMax);
     return Array.from({ length: count }, (_, at) => ({
       name: kinds[at % kinds.length]!,

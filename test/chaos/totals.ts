@@ -10,6 +10,10 @@ export class Totals {
   /** Epochs of which the search for an order ran out of steps. */
   unknown = 0;
   installs = 0;
+  powerCuts = 0;
+  /** The most that one process has counted. */
+  coldReads = 0;
+  restoredKeys = 0;
   interruptedWriteBacks = 0;
   /** The longest time in which no client got an answer. Milliseconds. */
   longestSilenceMs = 0;
@@ -43,6 +47,8 @@ export class Totals {
       `refused: ${counts(refusals)}`,
       `faults: ${counts(this.#faults)}`,
       `errors in logs: ${counts(this.#errors)}`,
+      `hosts that lost their power: ${this.powerCuts}; most cold reads of one server: ` +
+        `${this.coldReads}; keys compared with the archive: ${this.restoredKeys}`,
       `large write-backs interrupted: ${this.interruptedWriteBacks}`,
       `snapshots installed: ${this.installs}; longest time without an answer: ` +
         `${inSeconds(this.longestSilenceMs)}, longest healing: ${inSeconds(this.longestHealingMs)}`,

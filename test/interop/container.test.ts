@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
-import { findEnclosure } from '../chaos/enclosure.js';
+import { findEnclosure } from '../../bench/hosts/enclosure.js';
 import { checkout } from './container/containerfile.js';
 import { buildImage, imagePath } from './container/image.js';
 import { outputOf } from './container/tools.js';

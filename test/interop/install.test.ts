@@ -8,7 +8,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { findEnclosure } from '../chaos/enclosure.js';
+import { findEnclosure } from '../../bench/hosts/enclosure.js';
 import { eventually } from './eventually.js';
 import { freeBasePorts } from './free-ports.js';
 import { npmEnvironment } from './npm-environment.js';

@@ -11,7 +11,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { NamespaceNetwork } from '../chaos/network.js';
+import { HostNetwork } from '../../bench/hosts/network.js';
 import { within } from './eventually.js';
 import { type ProgramResult, runProgram } from './run-program.js';
 
@@ -19,7 +19,7 @@ const holt = fileURLToPath(new URL('../../src/holt.cjs', import.meta.url));
 const startMs = 60_000;
 
 const [directory, ...scripts] = process.argv.slice(2) as [string, ...string[]];
-const network = scripts[0]!.includes('127.0.0.') ? undefined : await NamespaceNetwork.create();
+const network = scripts[0]!.includes('127.0.0.') ? undefined : new HostNetwork();
 const servers: ChildProcess[] = [];
 process.on('exit', () => {
   for (const { pid, exitCode } of servers) if (exitCode === null) process.kill(-pid!, 'SIGKILL');
@@ -36,7 +36,7 @@ const environment = { ...process.env, PATH: `${bin}:${process.env.PATH}` };
 const prefixes = new Map<number, readonly string[]>();
 for (const machine of [1, 2, 3]) {
   fs.mkdirSync(home(machine));
-  prefixes.set(machine, network === undefined ? [] : (await network.add(machine)).prefix);
+  prefixes.set(machine, network === undefined ? [] : network.add(machine).prefix);
 }
 await typeServer(1, scripts[0]!);
 for (const machine of [2, 3]) {

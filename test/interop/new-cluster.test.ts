@@ -6,7 +6,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { findEnclosure } from '../chaos/enclosure.js';
+import { findEnclosure } from '../../bench/hosts/enclosure.js';
 import { runProgram } from './run-program.js';
 
 const root = resolve(import.meta.dirname, '../../..');

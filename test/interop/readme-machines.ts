@@ -6,14 +6,14 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { join } from 'node:path';
-import { NamespaceNetwork } from '../chaos/network.js';
+import { HostNetwork } from '../../bench/hosts/network.js';
 import { eventually, pause } from './eventually.js';
 import { freeBasePorts } from './free-ports.js';
 import { RespConnection } from './resp-connection.js';
 import { StartedProgram } from './started-program.js';
 
 const [project, kind] = process.argv.slice(2) as [string, string];
-const network = kind === 'namespaces' ? await NamespaceNetwork.create() : undefined;
+const network = kind === 'namespaces' ? new HostNetwork() : undefined;
 const subnet = network ? '10.77.0.' : '127.0.0.1';
 const [port] = network ? [6379] : await freeBasePorts(1);
 const readme = fs.readFileSync(join(project, 'node_modules/holt/README.md'), 'utf8');
@@ -26,7 +26,7 @@ const home = (machine: number) => join(project, `machine-${machine}`);
 const prefixes = new Map<number, readonly string[]>();
 for (const machine of [1, 2, 3]) {
   fs.mkdirSync(home(machine));
-  prefixes.set(machine, (await network?.add(machine))?.prefix ?? []);
+  prefixes.set(machine, network?.add(machine).prefix ?? []);
 }
 const started: StartedProgram[] = [];
 process.on('exit', () => {

@@ -3,7 +3,7 @@
 //   clients, name server ── bridge0 (10.78.0.254) ─┬─ eth0 of a container, 10.78.0.N
 //                                                  └─ …
 //
-// It changes mounts and the network, so it runs only in an enclosure (test/chaos/enclosure.ts).
+// It changes mounts and the network, so it runs only in an enclosure (bench/hosts/enclosure.ts).
 
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
