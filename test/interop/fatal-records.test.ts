@@ -30,6 +30,11 @@ function areAnyHeld({ groups }: ClusterStatus, group: number): boolean {
   return replicas.some(({ held }) => held !== undefined);
 }
 
+/** Servers report twice a second, so the status may be older than a quick election. */
+function untilNoneIsHeld(cluster: ClusterUnderTest): Promise<boolean> {
+  return eventually('no replica waits', async () => !areAnyHeld(await statusOf(cluster), 1));
+}
+
 describe('A record that ends every replica', function () {
   // Servers start again and again.
   this.timeout(600_000);
@@ -82,7 +87,7 @@ describe('A record that ends every replica', function () {
       return (await leader.call('GET', `throw:${inGroup1}`)) === 'x';
     });
     await cluster.converged();
-    assert(!areAnyHeld(await statusOf(cluster), 1));
+    await untilNoneIsHeld(cluster);
     assert.match(cluster.server(1).log, /loaded the snapshot/);
   });
 
@@ -154,7 +159,7 @@ describe('A record that ends every replica', function () {
     assert.equal(await leader.call('EXISTS', `kill:${inGroup1}`), 0);
     assert.equal(await leader.call('APPEND', `after:${inGroup1}`, 'x'), 1);
     await cluster.converged();
-    assert(!areAnyHeld(await statusOf(cluster), 1));
+    await untilNoneIsHeld(cluster);
     // The log still has it.
     for (const server of cluster.servers) {
       await server.kill9();
