@@ -55,12 +55,19 @@ const attemptMs = 500;
 /** A leader that owes an answer and is silent for this long is sent a ping, and then given up. */
 const pingAfterMs = 300;
 const silenceMsMax = 1500;
+/** A replica that has not answered is tried again after this long, or if it is said to lead. */
+const avoidedMs = 3000;
 /** How often links look for a leader, and for commands that have waited too long. */
 export const linkTickMs = 50;
 
 type State =
   | { readonly kind: 'idle' | 'seeking' | 'stopped' }
-  | { readonly kind: 'connecting'; readonly to: Peer; readonly sinceMs: number }
+  | {
+      readonly kind: 'connecting';
+      readonly to: Peer;
+      readonly sinceMs: number;
+      readonly term: number;
+    }
   | {
       readonly kind: 'opening' | 'open';
       readonly to: Peer;
@@ -82,6 +89,8 @@ export class LeaderConnection {
   #attempts = 0;
   /** The last replica named another one, which is being tried. */
   #isSentOn = false;
+  /** Its host may be gone. Trying it just after an election would cost clients an `attemptMs`. */
+  #avoided: { readonly replicaId: string; readonly untilMs: number } | undefined;
   /** When the last open link was lost, on the monotonic clock. */
   #lostAtMs = 0;
   #wantedAtMs = 0;
@@ -143,7 +152,9 @@ export class LeaderConnection {
         this.#seek();
         break;
       case 'connecting':
-        if (now - state.sinceMs - blockedMs > attemptMs) this.#seekAgain();
+        if (now - state.sinceMs - blockedMs <= attemptMs) break;
+        this.#avoid(state.to);
+        this.#seekAgain();
         break;
       case 'opening':
       case 'open':
@@ -175,6 +186,12 @@ export class LeaderConnection {
     const state = this.#state;
     const leader = view.leaderOf(group);
     if (state.kind === 'seeking' && leader !== undefined) return this.#seek();
+    // The host of the former leader may be gone, and then connecting takes the whole `attemptMs`.
+    if (state.kind === 'connecting' && leader !== undefined && view.termOf(group) > state.term) {
+      if (leader.replicaId === state.to.replicaId) return;
+      this.#attempts = 0;
+      return this.#seekAgain();
+    }
     if (!('connection' in state) || leader === undefined) return;
     if (leader.replicaId === state.to.replicaId || view.termOf(group) <= state.term) return;
     // A leader that is well says so itself, at about the same time.
@@ -183,16 +200,25 @@ export class LeaderConnection {
     this.#seekSoon();
   }
 
+  #avoid({ replicaId }: Peer): void {
+    this.#avoided = { replicaId, untilMs: this.#options.monotonicMs() + avoidedMs };
+  }
+
   #seekAgain(): void {
     this.#state = { kind: 'seeking' };
     this.#seek();
   }
 
   #seek(): void {
-    const { connect, monotonicMs } = this.#options;
+    const { connect, monotonicMs, view, group } = this.#options;
     const to = this.#nextToTry();
     if (to === undefined) return;
-    const state: State = { kind: 'connecting', to, sinceMs: monotonicMs() };
+    const state: State = {
+      kind: 'connecting',
+      to,
+      sinceMs: monotonicMs(),
+      term: view.termOf(group),
+    };
     this.#state = state;
     connect(to, (error, connection) => {
       // Connecting took too long, and another replica was tried.
@@ -207,8 +233,11 @@ export class LeaderConnection {
    * knowledge may be old.
    */
   #nextToTry(): Peer | undefined {
-    const { view, group } = this.#options;
-    const replicas = view.group(group)?.replicas ?? [];
+    const { view, group, monotonicMs } = this.#options;
+    const all = view.group(group)?.replicas ?? [];
+    const { replicaId: avoidedId, untilMs = 0 } = this.#avoided ?? {};
+    const avoids = all.length > 1 && monotonicMs() < untilMs;
+    const replicas = avoids ? all.filter(({ replicaId }) => replicaId !== avoidedId) : all;
     const leader = view.leaderOf(group);
     this.#attempts += 1;
     if (leader === undefined) return replicas[this.#attempts % replicas.length];
@@ -262,6 +291,7 @@ export class LeaderConnection {
     if (!this.#isOf(connection)) return;
     const state = this.#state;
     const wasOpen = state.kind === 'open';
+    if (how === 'silence' && 'to' in state) this.#avoid(state.to);
     if (wasOpen) this.#lostAtMs = this.#options.monotonicMs();
     this.#state = { kind: 'seeking' };
     connection.destroy();
