@@ -1,7 +1,7 @@
 // What the rest of Holt imports. The package does not export this file, so new names go here.
 // Those of index.ts are public as `holt/raft`, and must keep working.
 
-export type { BacklogReport, TermReport } from './core/index.js';
+export type { Ailment, BacklogReport, TermReport } from './core/index.js';
 export { crc32 } from './crc32.js';
 export {
   DirectWrite,

@@ -410,7 +410,7 @@ describe('Architecture', () => {
   it('every source file is used', () => {
     const imported = new Set(files.flatMap(({ imports }) => imports));
     const entries =
-      /^(src\/main|src\/testing\/server-main|src\/server\/threads\/worker-main|raft\/effects\/nodejs-(?:writer|watchdog)-worker|src\/disk\/(?:disk|check)-worker|src\/monitoring\/(?:console|page)\/browser\/main|src\/export\/export-worker|src\/cli\/(?:backup|founding)-process|src\/backups\/launcher-process|cluster-scripts\/main|bench\/(?:(?:beyond-memory|floor|group|load|soak)\/)?main|bench\/vectors\/waiting-client|src\/group\/search\/link-worker|(?:examples|scripts)\/.*|bench\/.*\.bench|.*\/index)\.ts$/;
+      /^(src\/main|src\/testing\/server-main|src\/server\/threads\/worker-main|raft\/effects\/nodejs-(?:writer|watchdog)-worker|src\/disk\/(?:disk|check)-worker|src\/monitoring\/(?:console|page)\/browser\/main|src\/export\/export-worker|src\/cli\/(?:backup|founding)-process|src\/backups\/launcher-process|cluster-scripts\/main|bench\/(?:(?:beyond-memory|failures|floor|group|load|soak)\/)?main|bench\/vectors\/waiting-client|src\/group\/search\/link-worker|(?:examples|scripts)\/.*|bench\/.*\.bench|.*\/index)\.ts$/;
     for (const { path } of sources) {
       assert(imported.has(path) || entries.test(path), `Nobody imports ${path}: delete it`);
     }

@@ -93,6 +93,8 @@ export class RaftCore {
    * want it.
    */
   isBehind = false;
+  /** Set by the caller: this replica could lead, but the others get the first chance. */
+  isReluctant = false;
   /** The highest commit index of which a leader has told in an append. For monitoring only. */
   heardCommitIndex: LogIndex = 0;
   readonly #options: CoreOptions;
@@ -188,6 +190,11 @@ export class RaftCore {
 
   get isTransferring(): boolean {
     return this.#role.kind === 'leader' && this.#role.isTransferring;
+  }
+
+  /** As leader: enough followers have stored an entry that is not durable here yet. */
+  get isOwnWriteAwaited(): boolean {
+    return this.#role.kind === 'leader' && this.#role.isOwnWriteAwaited;
   }
 
   /** As leader: the index of this term's no-op. */
@@ -320,6 +327,7 @@ export class RaftCore {
     this.#patience.onHeard();
     const voters = this.#configuration.voters.filter((voter) => voter !== peer);
     const ignored = this.#succession.begin(this.id, voters, this.#options.successionShift ?? 0);
+    if (this.isReluctant) this.#succession.skipRound();
     if (ignored?.term === this.#term + 1) this.#onPreVote(ignored);
     // After a granted pre-vote, a campaign of its own would split the votes.
     else this.#takeTurn();
@@ -718,7 +726,8 @@ export class RaftCore {
     // A new group has no leader to wait for. If it has one after all, the pre-vote fails.
     if (this.#term === 0 && this.#options.isFirstCandidate) return this.#options.heartbeatTicks;
     const ticks = this.#electionTimeout + this.#patience.ticks;
-    if (!this.isBehind || this.#configuration.voters.length === 1) return ticks;
+    const defers = this.isBehind || this.isReluctant;
+    if (!defers || this.#configuration.voters.length === 1) return ticks;
     // The others have campaigned after two election timeouts, if they can.
     return ticks + this.#options.electionTicks + 1;
   }

@@ -133,6 +133,14 @@ export class Leader {
     );
   }
 
+  /** See `RaftCore`. */
+  get isOwnWriteAwaited(): boolean {
+    const index = majorityValue(this.#configuration.voters, (voter) =>
+      voter === this.#id ? this.#log.lastIndex : this.#progress.get(voter)!.match,
+    );
+    return index > this.#log.durableIndex;
+  }
+
   /** Ticks only bring the heartbeats of an idle leader, and the check of its quorum. */
   get mayDelayTicks(): boolean {
     const isIdle = this.#idleTicks >= this.#options.electionTicks;

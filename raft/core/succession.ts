@@ -54,6 +54,11 @@ export class Succession {
     this.#ignored = { message, ticks: 0 };
   }
 
+  /** This replica lets all others have a turn first. */
+  skipRound(): void {
+    if (this.#turns !== undefined) this.#turns.dueTicks += this.#turns.roundTicks;
+  }
+
   /** The follower whose turn it is has a shorter log, and cannot win. */
   skipWait(): void {
     if (this.#turns?.left === campaignsMax) this.#turns.dueTicks = 0;

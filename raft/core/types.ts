@@ -145,6 +145,9 @@ export interface BacklogReport {
   readonly disk: 'ok' | 'low' | 'full';
 }
 
+/** A fault of its host because of which a replica should not lead. */
+export type Ailment = 'stalled-disk' | 'slow-disk' | 'bad-link';
+
 export interface HeartbeatReply extends Envelope {
   readonly kind: 'heartbeatReply';
   readonly round: number;
@@ -164,6 +167,10 @@ export interface HeartbeatReply extends Envelope {
    * Releases before 0.24.0 promise nothing.
    */
   readonly promiseMs?: number;
+  /** @internal The core ignores it, and releases before 0.24.0 do not send it. */
+  readonly ailment?: Ailment;
+  /** @internal The messages of the leader are often late. The core ignores this too. */
+  readonly hasBadLink?: true;
 }
 
 /** Campaign now: the leader hands over (dissertation §3.10). */

@@ -11,6 +11,8 @@ export interface Clock {
   wallMs(): number;
   /** Since some fixed moment. Never goes back. */
   monotonicMs(): number;
+  /** @internal For how long the event loop has waited for events, in total. */
+  idleMs?(): number;
 }
 
 export interface Timers {
@@ -75,6 +77,8 @@ export interface Files {
   open(path: string, mode: OpenMode): FileHandle;
   /** Renames a file, or a directory with everything in it. */
   rename(source: string, target: string): void;
+  /** @internal As `rename`, without blocking the loop while the disk stalls. */
+  renameInBackground?(source: string, target: string, done: Done): void;
   remove(path: string): void;
   /**
    * As `remove`, without blocking the loop: for a large file a file system may take 100 ms, when it

@@ -88,6 +88,9 @@ export const nodeFiles: Files = {
     return needsFlush ? new FlushedFile(path) : new NodeFile(path, mode);
   },
   rename: (source, target) => fs.renameSync(source, target),
+  renameInBackground(source, target, done) {
+    inPool(done, (end) => fs.rename(source, target, end));
+  },
   remove: (path) => fs.unlinkSync(path),
   removeLarge: (path, done) => inPool(done, (end) => fs.unlink(path, end)),
   removeTreeSync: (path) => fs.rmSync(path, { recursive: true, force: true }),

@@ -9,6 +9,7 @@ import type { Chance, Clock, Timers } from './effects.js';
 export const nodeClock: Clock = {
   wallMs: () => Date.now(),
   monotonicMs: () => performance.now(),
+  idleMs: () => performance.nodeTiming.idleTime,
 };
 
 /** The callbacks of one period. */

@@ -6,7 +6,7 @@
 
 import assert from 'node:assert/strict';
 import type { BufferPool } from '../buffer-pool.js';
-import type { ReplicaId, Term } from '../core/index.js';
+import type { Ailment, ReplicaId, Term } from '../core/index.js';
 import type { ReplicaIdentity } from '../identity.js';
 import type { Member, Membership } from '../membership.js';
 import {
@@ -138,6 +138,11 @@ export class Raft<Result = unknown> {
   /** The members, as far as this replica knows. */
   get membership(): Membership {
     return this.#node.membership;
+  }
+
+  /** @internal Why this replica should not lead. */
+  get ailment(): Ailment | undefined {
+    return this.#node.ailment;
   }
 
   // ---------------------------------------------------------------------------- calls

@@ -62,6 +62,8 @@ export class Seal {
   readonly #files: Files;
   readonly #voteFile: FileMark;
   #found: FoundSeal;
+  /** The name that the seal is getting in the background, and may have already. */
+  #coming: FoundSeal | undefined;
   #progress: (() => SealNumbers) | undefined;
   #cancel: (() => void) | undefined;
 
@@ -108,7 +110,7 @@ export class Seal {
   follow(progress: () => SealNumbers, timers: Pick<Timers, 'every'> | undefined): void {
     this.#progress = progress;
     this.#renameDurably();
-    this.#cancel = timers?.every(periodMs, () => this.update());
+    this.#cancel = timers?.every(periodMs, () => this.#updateInBackground());
   }
 
   /** The name changes no more, because nothing is known of what is on the disk. */
@@ -130,15 +132,41 @@ export class Seal {
 
   /** @internal Brings the name up to date, without waiting for the disk. */
   update(): void {
-    if (this.#progress === undefined) return;
+    const next = this.#next();
+    if (next === undefined) return;
+    // In this order, because the rename in the background may happen between the two attempts.
+    for (const source of [this.#found, this.#coming]) {
+      if (source === undefined) continue;
+      const error = attempt(() => this.#files.rename(this.#pathOf(source), this.#pathOf(next)));
+      // Renaming may fail, as on a full disk. The old name remains true.
+      if (error !== undefined) continue;
+      this.#found = next;
+      return;
+    }
+  }
+
+  /** On a frozen disk a rename never returns, and the loop has clients of other replicas too. */
+  #updateInBackground(): void {
+    if (this.#files.renameInBackground === undefined) return this.update();
+    const [found, next] = [this.#found, this.#next()];
+    if (next === undefined || this.#coming !== undefined) return;
+    this.#coming = next;
+    this.#files.renameInBackground(this.#pathOf(found), this.#pathOf(next), (error) => {
+      this.#coming = undefined;
+      if (error === undefined && this.#found === found) this.#found = next;
+    });
+  }
+
+  /** Undefined if the name is to stay. */
+  #next(): FoundSeal | undefined {
+    if (this.#progress === undefined) return undefined;
     const { votes, frames } = this.#progress();
     const name = nameOf({ votes, frames });
-    if (name === this.#found.name) return;
-    const error = attempt(() =>
-      this.#files.rename(join(this.#directory, this.#found.name), join(this.#directory, name)),
-    );
-    // Renaming may fail, as on a full disk. The old name remains true.
-    if (error === undefined) this.#found = { ...this.#found, name, votes, frames };
+    return name === this.#found.name ? undefined : { ...this.#found, name, votes, frames };
+  }
+
+  #pathOf({ name }: FoundSeal): string {
+    return join(this.#directory, name);
   }
 }
 

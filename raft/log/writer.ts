@@ -54,6 +54,11 @@ export class LogWriter {
     return this.#journal.isWriting || this.#reset !== undefined || this.#queue.length > 0;
   }
 
+  /** @internal Entries or an empty frame are being written. */
+  get isWriting(): boolean {
+    return this.#journal.isWriting && !this.#isResetting;
+  }
+
   queue(entries: readonly Entry[], block: Block | undefined, generation: number): void {
     assert(this.#reset === undefined, 'The log is being replaced');
     this.#queue.push({ entries, block, generation });

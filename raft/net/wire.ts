@@ -6,7 +6,8 @@
 //    88  five fields u64, by kind                             128  entry count u32
 //   132  bytes of rows and payloads u32                       136  crc of the rows u32
 //   140  held index u64 (heartbeat replies)                  148  is behind u8 (the same)
-//   149  state of the disk u8, 0 without a report (the same)  150  zero u16
+//   149  state of the disk u8, 0 without a report (the same)
+//   150  ailment u8, 0 for none (the same)                   151  has a bad link u8 (the same)
 //   152  applied index u64, 0 if unknown (the same)
 //   160  log bytes per second u64 (the same)                 168  promise in ms u32 (the same)
 //   172  zero …
@@ -63,12 +64,15 @@ const numbersEnd = 128;
 const heldIndexOffset = 140;
 const isBehindOffset = 148;
 const diskStateOffset = 149;
+const ailmentOffset = 150;
+const hasBadLinkOffset = 151;
 const appliedIndexOffset = 152;
 const logRateOffset = 160;
 const promiseOffset = 168;
 /** In a heartbeat. A leader of an earlier release sends 0, and is assumed to hold a lease. */
 const withoutLease = 1;
 const diskStates = [undefined, 'ok', 'low', 'full'] as const;
+const ailments = [undefined, 'stalled-disk', 'slow-disk', 'bad-link'] as const;
 /** Stands for an unlimited rate. */
 const logRateMax = Number.MAX_SAFE_INTEGER;
 const bodyBytesMax = entryPayloadBytesMax + entryCountMax * entryRowBytes;
@@ -138,6 +142,8 @@ function writeHeader(target: Buffer, message: Message, head: PacketHead, body: B
     writeUint64(target, heldIndexOffset, message.heldIndex ?? 0);
     target.writeUInt8(Number(message.isBehind ?? 0), isBehindOffset);
     target.writeUInt32LE(message.promiseMs ?? 0, promiseOffset);
+    target.writeUInt8(ailments.indexOf(message.ailment), ailmentOffset);
+    target.writeUInt8(Number(message.hasBadLink ?? 0), hasBadLinkOffset);
     if (message.backlog !== undefined) writeBacklog(target, message.backlog);
   }
   target.writeUInt32LE(crc32(target.subarray(0, crcOffset)), crcOffset);
@@ -306,6 +312,7 @@ function decodeMessage(
       const heldIndex = readUint64(header, heldIndexOffset);
       const backlog = readBacklog(header);
       const promiseMs = header.readUInt32LE(promiseOffset);
+      const ailment = ailments[header.readUInt8(ailmentOffset)];
       return {
         from,
         to,
@@ -316,6 +323,8 @@ function decodeMessage(
         ...(heldIndex > 0 && { heldIndex }),
         ...(backlog !== undefined && { backlog }),
         ...(promiseMs > 0 && { promiseMs }),
+        ...(ailment !== undefined && { ailment }),
+        ...(header.readUInt8(hasBadLinkOffset) > 0 && { hasBadLink: true }),
         ...(header.readUInt8(isBehindOffset) > 0 && { isBehind: true }),
       };
     }

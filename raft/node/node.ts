@@ -19,6 +19,7 @@
 //   tick-timer.ts, ticks.ts   time passes
 //   leadership-changes.ts     a leadership begins or ends
 //   fitness.ts                another replica should lead
+//   health/                   the leader's disk or link is sick
 //   proposals.ts              commands gather in a batch and become an entry
 //   batch-pace.ts             a busy leader waits for more of them
 //   shared-pace.ts            the leaders of a saturated thread take turns
@@ -36,7 +37,15 @@
 
 import assert from 'node:assert/strict';
 import type { BufferPool } from '../buffer-pool.js';
-import type { BacklogReport, LogIndex, MemoryUse, Ready, Term, TermReport } from '../core/index.js';
+import type {
+  Ailment,
+  BacklogReport,
+  LogIndex,
+  MemoryUse,
+  Ready,
+  Term,
+  TermReport,
+} from '../core/index.js';
 import { RaftCore, type ReplicaId } from '../core/index.js';
 import type { Chance, Clock, Files, Timers } from '../effects/effects.js';
 import type { Entry } from '../entry.js';
@@ -65,6 +74,7 @@ import { DeferredEntries } from './deferred-entries.js';
 import { EntryIntake } from './entry-intake.js';
 import type { RaftNodeEvents } from './events.js';
 import { Fitness } from './fitness.js';
+import { Health } from './health/health.js';
 import { IdleFrame } from './idle-frame.js';
 import { LeaderClock } from './leader-clock.js';
 import { LeadershipChanges } from './leadership-changes.js';
@@ -164,6 +174,7 @@ export class RaftNode {
   readonly #exchange: SnapshotExchange;
   readonly #leadership: LeadershipChanges;
   readonly #fitness: Fitness;
+  readonly #health: Health;
   readonly #votes: VoteWriter;
   readonly #intake: EntryIntake;
   readonly #idleFrame: IdleFrame;
@@ -202,13 +213,14 @@ export class RaftNode {
     this.#reads = this.#createReads(config);
     this.#pace = new BatchPace(config.timers, () => this.#schedule());
     this.#proposals = this.#createProposals(config);
-    this.#sender = this.#createSender(config);
-    this.#applier = this.#createApplier(config);
-    this.#tickTimer = this.#createTickTimer(config);
     this.#peerReports = new PeerReports(
       config.clock,
       electionTimeoutsWithoutNews * options.electionTimeoutMilliseconds,
     );
+    this.#health = this.#createHealth(config);
+    this.#sender = this.#createSender(config);
+    this.#applier = this.#createApplier(config);
+    this.#tickTimer = this.#createTickTimer(config);
     this.#compaction = this.#createCompaction(config);
     this.#exchange = this.#createExchange(config);
     this.#leadership = this.#createLeadership(config);
@@ -242,6 +254,7 @@ export class RaftNode {
     const { transport, timers, options } = this.#config;
     transport.start({
       onMessage: (incoming) => {
+        this.#health.onMessage(incoming);
         this.#inbox.push(incoming);
         this.#schedule();
       },
@@ -268,7 +281,8 @@ export class RaftNode {
     this.#tickTimer.start();
     this.#cancelPeriods = timers.every(options.heartbeatPeriodMilliseconds, () => {
       this.#tickTimer.onPeriod();
-      this.#compaction.snapshotter.maybeTake();
+      if (this.#phase === 'running') this.#health.onPeriod();
+      if (!this.#health.isDiskStalled) this.#compaction.snapshotter.maybeTake();
     });
     this.#memberships.settle();
     this.#schedule();
@@ -474,6 +488,11 @@ export class RaftNode {
     return this.#proposals.totalBytes;
   }
 
+  /** @internal Why this replica should not lead. */
+  get ailment(): Ailment | undefined {
+    return this.#health.ailment;
+  }
+
   /** @internal */
   get followers(): FollowerProgress[] {
     return followersOf(this.#core, this.#peerReports, this.#exchange.transfers);
@@ -542,12 +561,13 @@ export class RaftNode {
    * @internal
    */
   compactLog(): void {
-    if (this.#whyNoSnapshot() === undefined) this.#compaction.retry();
+    if (this.#whyNoSnapshot() === undefined && !this.#health.isDiskStalled)
+      this.#compaction.retry();
   }
 
   /** @internal Begins a snapshot that is not due yet, unless one is under way or impossible. */
   takeSnapshotEarly(reason: string): void {
-    this.#compaction.snapshotter.takeEarly(reason);
+    if (!this.#health.isDiskStalled) this.#compaction.snapshotter.takeEarly(reason);
   }
 
   /**
@@ -742,6 +762,7 @@ export class RaftNode {
     if (message.kind === 'heartbeatReply') this.#peerReports.onReply(message);
     this.#core.step(message);
     if (message.kind === 'heartbeatReply') this.#fitness.onReply(message);
+    if (message.kind === 'appendReply') this.#health.onStored();
     // Check after each message: a leadership may begin and end within the same turn.
     this.#leadership.notice();
   }
@@ -896,7 +917,10 @@ export class RaftNode {
       },
       onEmptyFrame: () => this.#schedule(),
       onFailed: (error) => this.#fail(error),
-      onTimed: (milliseconds) => config.events.onLogWritten?.(milliseconds),
+      onTimed: (milliseconds) => {
+        this.#health.onWritten(milliseconds);
+        config.events.onLogWritten?.(milliseconds);
+      },
     });
   }
 
@@ -938,6 +962,7 @@ export class RaftNode {
       leaderClock: this.#clock,
       memoryUse: config.memoryUse,
       backlog: () => this.#backlog(),
+      health: this.#health,
       heldIndex: () => {
         const { heldIndex, appliedIndex } = config.machine;
         // A snapshot that is being installed is beyond it.
@@ -1038,6 +1063,22 @@ export class RaftNode {
       machine: config.machine,
       exchange: this.#exchange,
       handOver: (to) => this.transferLeadership(to),
+    });
+  }
+
+  #createHealth({ clock, options, events }: RaftNodeConfig): Health {
+    return new Health({
+      core: this.#core,
+      writer: this.#writer,
+      peerReports: this.#peerReports,
+      clock,
+      periodMs: options.heartbeatPeriodMilliseconds,
+      electionTimeoutMs: options.electionTimeoutMilliseconds,
+      electionTicks: timingOf(options).electionTicks,
+      isTakingSnapshot: () => this.#compaction.snapshotter.isTaking,
+      isSendingSnapshot: () => this.#exchange.transfers.length > 0,
+      handOver: (to) => this.transferLeadership(to),
+      onWarning: (text) => events.onWarning(text),
     });
   }
 

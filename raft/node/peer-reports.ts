@@ -25,7 +25,9 @@ export class PeerReports {
 
   /** Undefined: it said nothing lately. Members of earlier releases leave fields out. */
   /** @internal */
-  of(replicaId: ReplicaId): Pick<HeartbeatReply, 'backlog' | 'memory'> | undefined {
+  of(
+    replicaId: ReplicaId,
+  ): Pick<HeartbeatReply, 'ailment' | 'backlog' | 'hasBadLink' | 'memory'> | undefined {
     const heard = this.#heard.get(replicaId);
     if (heard === undefined) return undefined;
     return this.#clock.monotonicMs() - heard.ms <= this.#newsMsMax ? heard.reply : undefined;

@@ -1,5 +1,5 @@
 // Sends the messages of the core, with what the core never sees: the bytes of entries, the leader's
-// clock, and the memory and the backlog of this replica.
+// clock, and the memory, the backlog and the health of this replica.
 
 import type {
   Append,
@@ -13,6 +13,7 @@ import type {
 } from '../core/index.js';
 import type { LogReader } from '../log/index.js';
 import type { Transport } from '../transport.js';
+import type { Health } from './health/health.js';
 import type { LeaderClock } from './leader-clock.js';
 
 export interface SenderOptions {
@@ -22,6 +23,7 @@ export interface SenderOptions {
   readonly leaderClock: LeaderClock;
   readonly memoryUse: (() => MemoryUse) | undefined;
   readonly backlog: () => BacklogReport | undefined;
+  readonly health: Pick<Health, 'reportTo'>;
   readonly heldIndex: () => LogIndex | undefined;
   /** From then on nothing is sent. */
   readonly isStopped: () => boolean;
@@ -53,6 +55,7 @@ export class Sender {
       ...(memory !== undefined && { memory }),
       ...(held !== undefined && { heldIndex: held }),
       ...(backlog !== undefined && { backlog }),
+      ...this.#options.health.reportTo(reply.to),
     };
     this.#options.transport.send({ message, entries: [], blocks: [] });
   }

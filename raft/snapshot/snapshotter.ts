@@ -92,8 +92,12 @@ export class Snapshotter {
     );
   }
 
+  get isTaking(): boolean {
+    return this.#waiting !== undefined;
+  }
+
   get status(): SnapshotStatus {
-    const isTaking = this.#waiting !== undefined;
+    const { isTaking } = this;
     return {
       isTaking,
       takingMs: isTaking ? this.#config.clock.monotonicMs() - this.#begunAtMs : undefined,

@@ -265,6 +265,8 @@ export interface ProcessFacts {
   /** The limit for all ports of the server together, as far as the system allows it. */
   readonly clientsMax: number;
   readonly version: string;
+  /** Undefined if the server has none. */
+  readonly zone?: string | undefined;
   /** The version whose commands all groups of this server have. */
   readonly applyVersion: () => number;
   /** Begins a graceful stop. */

@@ -18,6 +18,13 @@ import type { GroupStep, SlotStep } from './group-report.js';
 import { recordToLeaveOut } from './held-replicas.js';
 import type { MetadataHub, MetadataStanding } from './hub.js';
 import {
+  planHandovers,
+  planMetadataLeader,
+  planTransfers,
+  planZoneTransfers,
+} from './leader-places.js';
+import { LeaderReturns } from './leader-returns.js';
+import {
   leastVersionOf,
   repairVersion,
   slotMovesVersion,
@@ -26,15 +33,7 @@ import {
 } from './least-version.js';
 import { planGroupDrops } from './leaving-groups.js';
 import { type MetadataState, publishedMap } from './metadata-state.js';
-import {
-  groupsAtOnce,
-  isSound,
-  type Observed,
-  planDrops,
-  planGroupSteps,
-  planHandovers,
-  planTransfers,
-} from './plan.js';
+import { groupsAtOnce, isSound, type Observed, planDrops, planGroupSteps } from './plan.js';
 import { previewOf } from './preview.js';
 import { redundancyOf } from './redundancy.js';
 import { planMissingReplicas, planRepairs } from './repair.js';
@@ -72,6 +71,7 @@ export interface MetadataLog {
   /** Whether this replica led just now and has applied everything committed. */
   confirm(done: (isLeading: boolean) => void): void;
   changeVoters(step: VoterStep, done: (problem: string | undefined) => void): void;
+  transferLeadership(to: string): void;
 }
 
 export interface ControllerOptions {
@@ -79,7 +79,8 @@ export interface ControllerOptions {
   readonly hub: Pick<
     MetadataHub,
     | 'isUp'
-    | 'isDiskLow'
+    | 'upMs'
+    | 'conditionOf'
     | 'threadGroups'
     | 'awayMs'
     | 'reports'
@@ -110,7 +111,10 @@ const retryMs = 1000;
 const arrivalMs = 2000;
 /** A server can be replaced when it has been away for this long, so that elections are over. */
 const replaceableMs = 4000;
-/** All servers and groups must be well for this long before leaderships move. */
+/**
+ * All servers and groups must be well for this long before leaders are balanced, so that a transfer
+ * never adds to a failure. A move into the preferred zone only needs its target to be.
+ */
 const calmMs = 3000;
 /**
  * After a failed step, threads are not balanced for this long. An exchange of leaderships that half
@@ -167,6 +171,7 @@ export class MetadataController {
   /** When half of the servers or more were away for the last time. */
   #cutOffMs = Number.NEGATIVE_INFINITY;
   #stepFailedMs = Number.NEGATIVE_INFINITY;
+  readonly #returns = new LeaderReturns();
   readonly #cancelRounds: () => void;
 
   constructor(options: ControllerOptions) {
@@ -186,6 +191,9 @@ export class MetadataController {
       this.#calmSinceMs = undefined;
       return;
     }
+    const { hub, clock } = this.#options;
+    this.#returns.look(hub.reports, (server) => hub.isUp(server), clock.monotonicMs());
+    if (!this.#isWorking && this.#resignForZone()) return;
     if (this.#isWorking || isEmpty(this.#nextSteps())) return;
     this.#isWorking = true;
     log.confirm((isLeading) => {
@@ -194,13 +202,31 @@ export class MetadataController {
     });
   }
 
+  /** Returns whether this replica hands the metadata group over to the preferred zone. */
+  #resignForZone(): boolean {
+    const { log, clock, balancesLeaders, onInfo } = this.#options;
+    if (!balancesLeaders()) return false;
+    const { state, self } = log.standing;
+    const voters = log.membership.voters.map(({ replicaId }) => replicaId);
+    const target = planMetadataLeader(state, this.#observe(), self, voters);
+    if (target === undefined) return false;
+    this.#returns.onMetadataGiven(target.serverNumber, clock.monotonicMs());
+    onInfo({ server: target.serverNumber }, 'moving the leader of the metadata group to its zone');
+    log.transferLeadership(target.directoryReplicaId);
+    return true;
+  }
+
   #nextSteps(): NextSteps {
     const { log, hub, clock, balancesLeaders } = this.#options;
     const { state } = log.standing;
     const { map } = state;
     const observed = this.#observe();
     const drops = planDrops(state, (replicaId) => this.#isMember(replicaId));
-    const groupSteps = [...planHandovers(state, observed), ...planGroupSteps(state, observed)];
+    const groupSteps = [
+      ...planHandovers(state, observed),
+      ...planGroupSteps(state, observed),
+      ...(balancesLeaders() ? planZoneTransfers(state, observed) : []),
+    ];
     const isCalm =
       drops.length + groupSteps.length + this.#busyGroups.size === 0 && isSound(state, observed);
     if (!isCalm) this.#calmSinceMs = undefined;
@@ -228,7 +254,12 @@ export class MetadataController {
     return {
       reports: hub.reports,
       isUp: (serverNumber) => hub.isUp(serverNumber),
-      isDiskLow: (serverNumber) => hub.isDiskLow(serverNumber),
+      isDiskLow: (serverNumber) => hub.conditionOf(serverNumber).isDiskLow === true,
+      isPreferred: (serverNumber) => hub.conditionOf(serverNumber).isPreferred === true,
+      mayLead: (serverNumber) =>
+        hub.conditionOf(serverNumber).ailment === undefined &&
+        hub.upMs(serverNumber) >= calmMs &&
+        !this.#returns.isPaused(serverNumber, clock.monotonicMs()),
       mayRemove: this.#options.mayRemoveGroup,
       threadGroups: (serverNumber) => (mayExchange ? hub.threadGroups(serverNumber) : []),
     };
@@ -303,6 +334,8 @@ export class MetadataController {
       if (problem !== undefined) {
         this.#stepFailedMs = this.#options.clock.monotonicMs();
         onInfo({ group, step: kind, server, trouble: problem }, 'it was not taken');
+      } else if (kind === 'transferLeadership') {
+        this.#returns.onGiven(group, server!, replicaId, this.#options.clock.monotonicMs());
       } else if (kind === 'confirmGone') {
         log.replicate({ steps: [{ kind: 'unplace', group, replicaId }] }, () => {});
       }
@@ -532,6 +565,7 @@ export class MetadataController {
       directory: numbers,
       held: hub.held,
       differing: hub.differing,
+      ailmentOf: (serverNumber) => hub.conditionOf(serverNumber).ailment,
       versionOf: (serverNumber) => hub.programVersion(serverNumber),
       leaderIdOf: () => undefined,
     });

@@ -22,6 +22,7 @@ import {
   type MetadataMessage,
   messageFormat,
   pingMs,
+  type ServerCondition,
   type ServerMessage,
   silenceMsMax,
 } from './messages.js';
@@ -89,7 +90,9 @@ interface Session {
   readonly reports: Map<number, GroupReport>;
   readonly steps: Map<number, GroupStepDone>;
   held: readonly HeldReplica[];
-  isDiskLow: boolean;
+  condition: ServerCondition;
+  /** When the server connected. */
+  readonly sinceMs: number;
   threadGroups: ThreadGroups;
 }
 
@@ -126,8 +129,14 @@ export class MetadataHub {
     return this.#byServer.has(serverNumber);
   }
 
-  isDiskLow(serverNumber: number): boolean {
-    return this.#byServer.get(serverNumber)?.isDiskLow ?? false;
+  conditionOf(serverNumber: number): ServerCondition {
+    return this.#byServer.get(serverNumber)?.condition ?? {};
+  }
+
+  /** For how long the server has been connected; 0 if it is not. */
+  upMs(serverNumber: number): number {
+    const session = this.#byServer.get(serverNumber);
+    return session === undefined ? 0 : this.#options.clock.monotonicMs() - session.sinceMs;
   }
 
   threadGroups(serverNumber: number): ThreadGroups {
@@ -184,7 +193,8 @@ export class MetadataHub {
       reports: new Map(),
       steps: new Map(),
       held: [],
-      isDiskLow: false,
+      condition: {},
+      sinceMs: this.#options.clock.monotonicMs(),
       threadGroups: [],
       channel: new Channel<MetadataMessage, ServerMessage>(connection),
     };
@@ -221,7 +231,7 @@ export class MetadataHub {
       case 'report':
         session.held = message.held ?? session.held;
         session.threadGroups = message.threadGroups ?? session.threadGroups;
-        session.isDiskLow = message.isDiskLow === true;
+        session.condition = message;
         for (const sample of message.samples ?? []) this.#comparison.add(sample);
         for (const sample of message.idleSamples ?? []) this.#comparison.add(sample);
         return this.#onReport(session, message.reports, message.ended);

@@ -5,6 +5,7 @@
 // Commands of clients never wait for this connection.
 
 import {
+  type Ailment,
   type Clock,
   type Connection,
   type PeerAddress,
@@ -28,6 +29,7 @@ import {
   type MetadataMessage,
   messageFormat,
   pingMs,
+  type ServerCondition,
   type ServerMessage,
   silenceMsMax,
 } from './messages.js';
@@ -42,6 +44,10 @@ export interface LinkedServer {
   /** The replicas of this server that do not apply their log. */
   readonly held?: () => readonly HeldReplica[];
   readonly isDiskLow?: () => boolean;
+  /** Why the server should lead no group. */
+  readonly ailment?: () => Ailment | undefined;
+  /** Whether the server is in the zone that its option `leader-zone` names. */
+  readonly isPreferred?: () => boolean;
   readonly threadGroups?: () => ThreadGroups;
   /** The last sample that each replica of this server took of its state. */
   readonly samples?: () => readonly ReplicaSample[];
@@ -106,7 +112,7 @@ export class MetadataLink {
   #reported = new Map<number, GroupReport>();
   #reportedHeld = noneHeld;
   #reportedThreads = '[]';
-  #reportedDiskLow = false;
+  #reportedCondition = '{}';
   #reportedSamples: readonly ReplicaSample[] = [];
   #voters: readonly PeerAddress[] = [];
   /** The replica to which this server is connected. */
@@ -117,6 +123,8 @@ export class MetadataLink {
   #isStopped = false;
   #isReportDue = false;
   #isRemoved = false;
+  /** Ends the attempt to connect, or the pause before the next one. */
+  #cancelDial: (() => void) | undefined;
   #cancelLeaderless: (() => void) | undefined;
   readonly #cancelTimers: readonly (() => void)[];
 
@@ -155,9 +163,11 @@ export class MetadataLink {
    * replaced.
    */
   follow(leader: PeerAddress): void {
-    if (this.#channel === undefined || leader.replicaId === this.#peer?.replicaId) return;
+    if (this.#channel !== undefined && leader.replicaId === this.#peer?.replicaId) return;
     this.#leader = leader;
-    this.#channel.close('another one leads');
+    if (this.#channel !== undefined) this.#channel.close('another one leads');
+    // Sentinel clients learn of the new leader only when this link has reached it.
+    else if (!this.#isRemoved) this.#dial();
   }
 
   /** The state of a group that this server leads has changed. */
@@ -195,6 +205,7 @@ export class MetadataLink {
   // ---------------------------------------------------------------------------- connecting
 
   #dial(): void {
+    this.#cancelDial?.();
     if (this.#isStopped) return;
     const peer = this.#nextPeer();
     if (peer === undefined) return this.#dialLater();
@@ -203,6 +214,10 @@ export class MetadataLink {
       isOver = true;
       this.#dialLater();
     });
+    this.#cancelDial = () => {
+      isOver = true;
+      cancelTimeout();
+    };
     this.#options.dial(peer, (error, connection) => {
       if (isOver) return connection?.destroy();
       isOver = true;
@@ -214,9 +229,8 @@ export class MetadataLink {
     });
   }
 
-  #dialLater(): void {
-    const ms = retryMs * (1 + this.#options.random());
-    this.#options.timers.after(ms, () => this.#dial());
+  #dialLater(ms = retryMs * (1 + this.#options.random())): void {
+    this.#cancelDial = this.#options.timers.after(ms, () => this.#dial());
   }
 
   /**
@@ -264,16 +278,16 @@ export class MetadataLink {
     this.#reported = new Map();
     this.#reportedHeld = noneHeld;
     this.#reportedThreads = '[]';
-    this.#reportedDiskLow = false;
+    this.#reportedCondition = '{}';
     this.#reportedSamples = [];
     this.#cancelLeaderless?.();
     for (const [id, { isSent, request }] of this.#pending) {
       if (isSent && !isRepeatable(request)) this.#answer(id, uncertain);
     }
     for (const pending of this.#pending.values()) pending.isSent = false;
-    if (this.#isRemoved) this.#options.timers.after(removedRetryMs, () => this.#dial());
+    if (this.#isRemoved) this.#dialLater(removedRetryMs);
     else if (this.#leader === undefined) this.#dialLater();
-    else this.#options.timers.after(redirectMs, () => this.#dial());
+    else this.#dialLater(redirectMs);
   }
 
   #limitLeaderless(): void {
@@ -369,23 +383,32 @@ export class MetadataLink {
     const taken = this.#options.samples?.() ?? [];
     const samples = taken.filter((sample) => !this.#reportedSamples.includes(sample));
     this.#reportedSamples = taken;
-    const isDiskLow = this.#options.isDiskLow?.() ?? false;
-    const isDiskNew = isDiskLow !== this.#reportedDiskLow;
-    this.#reportedDiskLow = isDiskLow;
+    const condition = this.#condition();
+    const isConditionNew = JSON.stringify(condition) !== this.#reportedCondition;
+    this.#reportedCondition = JSON.stringify(condition);
     const threadGroups = this.#options.threadGroups?.() ?? [];
     const areThreadsNew = JSON.stringify(threadGroups) !== this.#reportedThreads;
     this.#reportedThreads = JSON.stringify(threadGroups);
-    const hasOtherChanges = isHeldNew || isDiskNew || areThreadsNew;
+    const hasOtherChanges = isHeldNew || isConditionNew || areThreadsNew;
     if (changed.length + ended.length + samples.length === 0 && !hasOtherChanges) return;
     channel.send({
       kind: 'report',
       reports: changed,
       ended,
       ...(isHeldNew && { held }),
-      ...(isDiskLow && { isDiskLow }),
+      ...condition,
       ...(areThreadsNew && { threadGroups }),
       ...(samples.length > 0 && samplesInReport(samples)),
     });
+  }
+
+  #condition(): ServerCondition {
+    const ailment = this.#options.ailment?.();
+    return {
+      ...(this.#options.isDiskLow?.() && { isDiskLow: true }),
+      ...(ailment && { ailment }),
+      ...(this.#options.isPreferred?.() && { isPreferred: true }),
+    };
   }
 
   #sendPending(): void {

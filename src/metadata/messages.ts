@@ -11,7 +11,7 @@
 //                   ◀───────────────────── pong
 //                   ◀───────────────────── elsewhere          this replica does not lead (any more)
 
-import type { PeerAddress } from '../../raft/internal.js';
+import type { Ailment, PeerAddress } from '../../raft/internal.js';
 import type { ClusterProblems, GroupLeadership } from '../cluster/index.js';
 import type { GroupReport, GroupStep, SlotStep } from './group-report.js';
 import type { HeldReplica } from './held-replicas.js';
@@ -22,6 +22,16 @@ import type { ThreadGroups } from './thread-leaders.js';
 
 /** Rises when older servers could not understand the messages. */
 export const messageFormat = 1;
+
+/** Decides whether a server gets leaderships. Each report repeats what applies. */
+export interface ServerCondition {
+  /** It is below `min-free-disk`. */
+  readonly isDiskLow?: true;
+  /** Releases before 0.24.0 send neither this nor the next. */
+  readonly ailment?: Ailment;
+  /** It is in the zone that its option `leader-zone` names. */
+  readonly isPreferred?: true;
+}
 
 export type ServerMessage =
   | {
@@ -37,12 +47,10 @@ export type ServerMessage =
       readonly version?: string;
     }
   /** About groups that the server leads or has stopped leading, as far as something has changed. */
-  | {
+  | (ServerCondition & {
       readonly kind: 'report';
       readonly reports: readonly GroupReport[];
       readonly ended: readonly number[];
-      /** In every report while the server is below `min-free-disk`. */
-      readonly isDiskLow?: true;
       /** When it has changed. Releases before 0.9.6 neither send nor use it. */
       readonly threadGroups?: ThreadGroups;
       /**
@@ -54,7 +62,7 @@ export type ServerMessage =
       readonly samples?: readonly ReplicaSample[];
       /** Those with a `period`. Releases before 0.7.0 would compare them by their index alone. */
       readonly idleSamples?: readonly ReplicaSample[];
-    }
+    })
   | { readonly kind: 'ask'; readonly id: number; readonly request: ClusterRequest }
   | { readonly kind: 'stepDone'; readonly id: number; readonly trouble?: string | undefined }
   | { readonly kind: 'ping' };

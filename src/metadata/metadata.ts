@@ -298,6 +298,7 @@ export class Metadata {
     const { timers, clock, chance } = this.#effects;
     return new MetadataLink({
       ...this.#events,
+      ailment: () => this.#events.ailment?.() ?? this.#raft!.ailment,
       serverNumber: self.serverNumber,
       ...(version !== undefined && { version }),
       timers,

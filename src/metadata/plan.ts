@@ -4,15 +4,12 @@
 //
 //   placed, running ─▶ addLearner ─▶ promote
 //   leaving, successors vote ─▶ remove ─▶ confirmGone ─▶ unplace
-//
-// Leaders are balanced only in a healthy cluster, so that a transfer never adds to a failure.
 
 import { asMember, type GroupRecord, type PlacedReplica } from '../cluster/index.js';
 import type { MetadataStep } from './changes.js';
 import type { GroupReport, GroupStep } from './group-report.js';
-import { levelOut } from './level-out.js';
 import type { MetadataState } from './metadata-state.js';
-import { levelThreads, type ThreadGroups } from './thread-leaders.js';
+import type { ThreadGroups } from './thread-leaders.js';
 
 export interface Observed {
   /** The newest report of each group, by its number. */
@@ -21,6 +18,10 @@ export interface Observed {
   readonly isUp: (serverNumber: number) => boolean;
   /** Whether the server is below `min-free-disk`, so that it refuses writes as a leader. */
   readonly isDiskLow?: (serverNumber: number) => boolean;
+  /** False if the server has an ailment, has only just connected, or keeps losing leaderships. */
+  readonly mayLead?: (serverNumber: number) => boolean;
+  /** Whether the server is in the zone where leaders should be. */
+  readonly isPreferred?: (serverNumber: number) => boolean;
   readonly threadGroups?: (serverNumber: number) => ThreadGroups;
   /** Whether the archive no longer needs this empty group. The first question begins a wait. */
   readonly mayRemove?: ((group: number) => boolean) | undefined;
@@ -70,25 +71,6 @@ function groupStep({ group, replicas }: GroupRecord, report: GroupReport): Group
   return gone === undefined ? undefined : { group, kind: 'confirmGone', replicaId: gone.replicaId };
 }
 
-/** Moves leaderships from servers that are low on disk space to voters that can take writes. */
-export function planHandovers(
-  { map }: MetadataState,
-  { reports, isUp, isDiskLow }: Observed,
-): GroupStep[] {
-  if (!map.servers.some(({ serverNumber }) => isDiskLow?.(serverNumber))) return [];
-  return map.groups.flatMap(({ group, replicas }): GroupStep[] => {
-    const { leaderId, voters = [], current = [] } = reports.get(group) ?? {};
-    const leader = replicas.find(({ replicaId }) => replicaId === leaderId);
-    if (leader === undefined || !isDiskLow?.(leader.serverNumber)) return [];
-    const fit = replicas
-      .filter(({ serverNumber }) => isUp(serverNumber) && !isDiskLow(serverNumber))
-      .filter(({ role, replicaId }) => role === 'voter' && voters.includes(replicaId))
-      .filter(({ replicaId }) => current.includes(replicaId));
-    if (fit.length === 0) return [];
-    return [{ group, kind: 'transferLeadership', replicaId: fit[group % fit.length]!.replicaId }];
-  });
-}
-
 /** Servers that are being removed and have no replicas left. */
 export function planDrops(
   { map, leavingServers }: MetadataState,
@@ -129,36 +111,4 @@ export function isSound({ map }: MetadataState, { reports, isUp }: Observed): bo
 /** The number of groups that may change at once without a noticeable effect on the cluster. */
 export function groupsAtOnce({ map }: MetadataState): number {
   return Math.max(4, Math.ceil(map.groups.length / 100));
-}
-
-/**
- * Transfers after which each server leads as many groups as any other, or one more, as far as the
- * places of replicas allow it. Once that holds, they do the same for the threads of each server.
- */
-export function planTransfers(state: MetadataState, observed: Observed): GroupStep[] {
-  const { reports, isDiskLow, threadGroups = () => [] } = observed;
-  const { map } = state;
-  const loads = new Map<number, GroupRecord[]>(
-    map.servers.map(({ serverNumber }) => [serverNumber, []]),
-  );
-  for (const record of map.groups) {
-    const leaderId = reports.get(record.group)?.leaderId;
-    const leader = record.replicas.find(({ replicaId }) => replicaId === leaderId);
-    if (leader !== undefined) loads.get(leader.serverNumber)?.push(record);
-  }
-  function* targetsOf({ replicas }: GroupRecord): Iterable<number> {
-    for (const { role, serverNumber } of replicas) {
-      if (role === 'voter' && !isDiskLow?.(serverNumber)) yield serverNumber;
-    }
-  }
-  const movesMax = groupsAtOnce(state);
-  const moves = levelOut(loads, targetsOf, undefined, movesMax);
-  if (moves.length === 0) moves.push(...levelThreads(loads, targetsOf, threadGroups, movesMax));
-  // A group may have been moved twice within the plan. Only its last target counts.
-  const targets = new Map(moves.map(({ item, target }) => [item, target]));
-  return [...targets].map(([{ group, replicas }, target]) => ({
-    group,
-    kind: 'transferLeadership',
-    replicaId: replicas.find(({ serverNumber }) => serverNumber === target)!.replicaId,
-  }));
 }

@@ -59,6 +59,10 @@ export class ReplicatedLog implements MetadataLog {
     );
   }
 
+  transferLeadership(to: string): void {
+    this.#raft.transferLeadership(to);
+  }
+
   changeVoters(step: VoterStep, done: (problem: string | undefined) => void): void {
     const expectedIndex = this.membership.index;
     this.#raft.changeMembership({ ...step, expectedIndex }).then(

@@ -1,5 +1,6 @@
 // The state of the cluster for operators: what should be, beside what is.
 
+import type { Ailment } from '../../raft/internal.js';
 import type { SlotRange } from '../../sqlite-sm/internal.js';
 import type { GroupRecord, PlacedReplica, Redundancy, StateDifference } from '../cluster/index.js';
 import { earliestCommonMs } from '../cluster/index.js';
@@ -61,6 +62,8 @@ export interface ServerStatus {
   readonly isDrained?: true;
   /** It is below `min-free-disk`. */
   readonly isDiskLow?: true;
+  /** Why it has handed its leaderships over, or would. It gets none meanwhile. */
+  readonly ailment?: Ailment;
 }
 
 export interface GroupStatus {
@@ -106,6 +109,7 @@ export interface StatusFacts extends Observed {
   readonly held: readonly HeldReplica[];
   /** Left out: none are known. */
   readonly differing?: readonly StateDifference[];
+  readonly ailmentOf?: (serverNumber: number) => Ailment | undefined;
   /** The version of the program that the server runs, as far as it is known. */
   readonly versionOf: (serverNumber: number) => string | undefined;
   /** The leader of a group without a report; undefined when none is known. */
@@ -146,6 +150,7 @@ export function clusterStatus(facts: StatusFacts): ClusterStatus {
       ...versionOf(serverNumber, facts),
       ...(drainedServers.includes(serverNumber) && { isDrained: true }),
       ...(facts.isDiskLow?.(serverNumber) && { isDiskLow: true }),
+      ...ailmentOf(serverNumber, facts),
     })),
     groups,
     ...(moves.length > 0 && { moves }),
@@ -167,6 +172,11 @@ function moveStatus(move: SlotMove, { reports }: StatusFacts): SlotMoveStatus {
 function versionOf(serverNumber: number, facts: StatusFacts): { readonly version?: string } {
   const version = facts.versionOf(serverNumber);
   return version === undefined ? {} : { version };
+}
+
+function ailmentOf(serverNumber: number, facts: StatusFacts): Pick<ServerStatus, 'ailment'> {
+  const ailment = facts.ailmentOf?.(serverNumber);
+  return ailment === undefined ? {} : { ailment };
 }
 
 function serverState(

@@ -6,6 +6,7 @@ import { fieldOf, type OptionName, type ServerOptions } from './options.js';
 export const commonOptionNames: readonly OptionName[] = [
   'replace-after',
   'balance-leaders',
+  'leader-zone',
   'slot-move-rate',
   'sentinel-names',
   'sentinel-replicas',

@@ -144,7 +144,17 @@ export const serverOptionTable = {
   zone: {
     type: 'text',
     default: '',
-    meaning: 'The failure domain of a new server, such as its rack. Replicas are spread over zones',
+    meaning:
+      'The failure domain of a new server, such as its rack. Replicas are spread over zones. A ' +
+      'server that was created without one uses it only for `leader-zone` and `availability_zone`',
+  },
+  'leader-zone': {
+    type: 'text',
+    default: '',
+    isMutable: true,
+    meaning:
+      'The zone whose servers lead the groups while they can, unless `balance-leaders` is `no`; ' +
+      'empty: none. Use the same value on all servers',
   },
   'replace-after': {
     ...seconds,
@@ -427,7 +437,9 @@ export const serverOptionTable = {
     unit: 'ms',
     min: 100,
     max: 60_000,
-    meaning: 'A follower starts an election after one to two times this long without a leader',
+    meaning:
+      'A follower starts an election after one to two times this long without a leader, or at ' +
+      'once when it finds that the process of the leader has ended',
     whyDefault: 'a pause of some hundred milliseconds must not cause an election',
   },
   'heartbeat-period-ms': {

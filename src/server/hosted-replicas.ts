@@ -11,7 +11,13 @@
 // have forgotten its votes.
 
 import fs from 'node:fs';
-import { createStorage, nodeChance, nodeDescriptors, nodeFiles } from '../../raft/internal.js';
+import {
+  type Ailment,
+  createStorage,
+  nodeChance,
+  nodeDescriptors,
+  nodeFiles,
+} from '../../raft/internal.js';
 import type { ReplicaReport, ReportRequest } from '../cluster/index.js';
 import {
   asMember,
@@ -173,6 +179,11 @@ export class HostedReplicas {
     // A replica that has stopped for lack of space cannot say so itself.
     const isAwaitingSpace = [...this.#waiting].some((group) => this.#spaceRetryAtMs.has(group));
     return isAwaitingSpace || [...this.#replicas.values()].some((replica) => replica.isDiskLow);
+  }
+
+  /** The replicas share the disk and the link, so the ailment of one is that of the server. */
+  get ailment(): Ailment | undefined {
+    return [...this.#replicas.values()].find(({ ailment }) => ailment !== undefined)?.ailment;
   }
 
   /** One of the replicas here knows a leader of its group. */

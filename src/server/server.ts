@@ -192,6 +192,7 @@ export class Server {
     });
     this.#process = {
       ...serverProcess(holtVersion(), clientsMax, memoryBudget),
+      zone: self.zone ?? (options.zone || undefined),
       certificates,
       health: this.#monitor.health,
       threads: () => this.#threadLoads(),
@@ -433,6 +434,8 @@ export class Server {
         reports: () => replicas.reports(),
         held: () => replicas.held(),
         isDiskLow: () => replicas.isDiskLow,
+        ailment: () => replicas.ailment,
+        isPreferred: () => this.#settings.leaderZone === this.#process.zone,
         threadGroups: () => this.#threads?.threadGroups ?? [],
         samples: () => replicas.samples(),
         takeStep: (step, done) => replicas.takeStep(step, done),

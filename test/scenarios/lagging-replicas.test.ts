@@ -47,14 +47,19 @@ describe('A disk that stalls for ten seconds', () => {
   );
 
   it(
-    'at the leader loses no write, and clients continue afterwards',
+    'at the leader makes it hand over, and loses no write',
     playing({ raft }, (cluster) => {
       const leader = cluster.untilLeader();
       cluster.startClients(4, 2);
       stallDisk(cluster, leader);
       const asked = cluster.ask(leader, 'INCR', 'counter');
-      cluster.run(stallMs + 500);
-      assert.equal(asked.reply, 1);
+      cluster.run(3000);
+      const successor = cluster.untilLeader();
+      assert.notEqual(successor, leader);
+      // The former leader cannot apply the command, so it does not know the reply.
+      assert.match(String(asked.reply), /^-UNCERTAIN/);
+      assert.equal(cluster.answer(successor, 'GET', 'counter'), '1');
+      cluster.run(stallMs);
       cluster.expectProgress();
     }),
   );

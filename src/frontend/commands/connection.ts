@@ -172,6 +172,7 @@ function hello(context: ServerContext, session: Session, args: readonly Buffer[]
   }
   session.protocol = protocol;
   if (name !== undefined) session.name = name;
+  const { zone } = context.process;
   return mapReply([
     ['server', 'redis'],
     ['version', redisVersionAt(context.process.applyVersion())],
@@ -180,6 +181,8 @@ function hello(context: ServerContext, session: Session, args: readonly Buffer[]
     ['mode', context.replica === undefined ? 'standalone' : 'cluster'],
     ['role', roleOf(context)],
     ['modules', listModules(context)],
+    // As in Valkey, only a server that has a zone names it.
+    ...(zone === undefined ? [] : [['availability_zone', Buffer.from(zone)] as const]),
   ]);
 }
 

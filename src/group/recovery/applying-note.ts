@@ -57,6 +57,8 @@ export class ApplyingNote {
   #file: FileHandle | undefined;
   /** The disk has refused it: nothing is noted any more. */
   #isGivenUp = false;
+  /** A write in the background, and the note that was written since it began. */
+  #background: { readonly file: FileHandle; newer: Buffer | undefined } | undefined;
 
   constructor(files: Files, directory: string, replicaId: string) {
     this.#files = files;
@@ -83,7 +85,25 @@ export class ApplyingNote {
   write(note: Note): void {
     this.#attempt(() => {
       this.#file ??= this.#create();
-      this.#file.writeSync(encode(note, this.#replicaId), 0);
+      const bytes = encode(note, this.#replicaId);
+      this.#file.writeSync(bytes, 0);
+      if (this.#background !== undefined) this.#background.newer = bytes;
+    });
+  }
+
+  /** For a note that may be late or lost. On a frozen disk, `write` would block the loop. */
+  writeInBackground(note: Note): void {
+    const file = this.#file;
+    if (file === undefined) return this.write(note);
+    if (this.#isGivenUp || this.#background !== undefined) return;
+    const background = { file, newer: undefined as Buffer | undefined };
+    this.#background = background;
+    file.write([encode(note, this.#replicaId)], 0, () => {
+      this.#background = undefined;
+      const { newer } = background;
+      // The older note may have been written last.
+      if (newer !== undefined) this.#attempt(() => file.writeSync(newer, 0));
+      if (file !== this.#file) file.closeSync();
     });
   }
 
@@ -106,7 +126,7 @@ export class ApplyingNote {
   }
 
   close(): void {
-    this.#file?.closeSync();
+    if (this.#file !== this.#background?.file) this.#file?.closeSync();
     this.#file = undefined;
   }
 

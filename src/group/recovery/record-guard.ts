@@ -23,7 +23,7 @@ import type { Chance, Clock, LogIndex, Timers } from '../../../raft/internal.js'
 import type { ApplyingNote, FatalRecord, Note, NotedPlace } from './applying-note.js';
 
 export interface RecordGuardOptions {
-  readonly note: Pick<ApplyingNote, 'close' | 'read' | 'remove' | 'write'>;
+  readonly note: Pick<ApplyingNote, 'close' | 'read' | 'remove' | 'write' | 'writeInBackground'>;
   /** The last entry that the state has at the start, and the last one of the log. */
   readonly appliedIndex: LogIndex;
   readonly lastIndex: LogIndex;
@@ -98,7 +98,9 @@ export class RecordGuard {
   noteExecuted(appliedIndex: LogIndex): void {
     if (this.#hasFailed || appliedIndex <= this.#executedIndex) return;
     this.#executedIndex = appliedIndex;
-    this.#write(undefined);
+    // While places are noted, a late write could replace that of the record which ends the process.
+    if (this.#notedIndex > 0 || this.#isStopping) this.#write(undefined);
+    else this.#options.note.writeInBackground(this.#noteOf(undefined));
   }
 
   /** To be called before an entry is applied, and when it is gone on with after a pause. */
@@ -240,15 +242,19 @@ export class RecordGuard {
   }
 
   #write(applying: NotedPlace | undefined): void {
-    const { note, version, memoryBytes } = this.#options;
+    this.#options.note.write(this.#noteOf(applying));
+  }
+
+  #noteOf(applying: NotedPlace | undefined): Note {
+    const { version, memoryBytes } = this.#options;
     const executedIndex = this.#executedIndex;
-    note.write({
+    return {
       version,
       memoryBytes,
       fatal: this.#fatal,
       ...(applying && { applying }),
       ...(executedIndex > 0 && { executedIndex }),
-    });
+    };
   }
 }
 

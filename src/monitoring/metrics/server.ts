@@ -64,6 +64,11 @@ export const serverSection: MetricSection = {
       read: ({ settings }) => settings.values.httpPort,
     },
     {
+      name: 'availability_zone',
+      meaning: 'The zone of the server; empty if it has none',
+      read: ({ process }) => process.zone?.replace(/[\r\n]/g, ' ') ?? '',
+    },
+    {
       name: 'server_readiness',
       meaning: 'The word that `/readyz` answers',
       read: ({ process }) => process.health?.readiness().word,

@@ -2,6 +2,7 @@
 // `start-replica.ts` puts it together.
 
 import {
+  type Ailment,
   type Connection,
   nodeClock,
   nodeFiles,
@@ -321,6 +322,10 @@ export class Replica {
   get applyVersion(): number | undefined {
     const { machine, versions } = this.#parts;
     return machine.ownedSlots.length > 0 ? versions.available : undefined;
+  }
+
+  get ailment(): Ailment | undefined {
+    return this.#parts.node.ailment;
   }
 
   get isDiskLow(): boolean {

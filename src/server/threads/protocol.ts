@@ -37,7 +37,13 @@ export interface WorkerData {
   readonly identity: Identity;
   readonly facts: Pick<
     ProcessFacts,
-    'clientsMax' | 'firstUsers' | 'runId' | 'startedAtMs' | 'startupMemoryBytes' | 'version'
+    | 'clientsMax'
+    | 'firstUsers'
+    | 'runId'
+    | 'startedAtMs'
+    | 'startupMemoryBytes'
+    | 'version'
+    | 'zone'
   >;
   readonly channel: ChannelMemory;
   readonly state: StateOrigin;
@@ -83,7 +89,10 @@ export interface ServerStatus {
 }
 
 export interface ReplicaStatus
-  extends Pick<Replica, 'applyVersion' | 'held' | 'isDiskLow' | 'isLed' | 'sample' | 'standing'> {
+  extends Pick<
+    Replica,
+    'ailment' | 'applyVersion' | 'held' | 'isDiskLow' | 'isLed' | 'sample' | 'standing'
+  > {
   readonly report: ReturnType<Replica['report']>;
 }
 

@@ -95,6 +95,10 @@ export class RemoteReplica implements RunningReplica {
     return this.#status.held;
   }
 
+  get ailment() {
+    return this.#status.ailment;
+  }
+
   get isDiskLow(): boolean {
     return this.#status.isDiskLow;
   }

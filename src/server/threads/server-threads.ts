@@ -58,11 +58,11 @@ export class ServerThreads {
 
   constructor(options: ServerThreadsOptions) {
     const { identity, state, watchdog } = options;
-    const { clientsMax, firstUsers, runId, startedAtMs, startupMemoryBytes, version } =
+    const { clientsMax, firstUsers, runId, startedAtMs, startupMemoryBytes, version, zone } =
       options.process;
     const common = {
       identity,
-      facts: { clientsMax, firstUsers, runId, startedAtMs, startupMemoryBytes, version },
+      facts: { clientsMax, firstUsers, runId, startedAtMs, startupMemoryBytes, version, zone },
       state: stateOrigin(state),
       budget: SharedBudget.table(state.threads),
       diskClaims: claimTable.memory,

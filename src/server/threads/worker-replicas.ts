@@ -133,8 +133,9 @@ export class WorkerReplicas {
   #sendStatus(group: number): void {
     const replica = this.#replicas.get(group);
     if (replica === undefined) return;
-    const { held, isDiskLow, isLed, applyVersion, sample, standing } = replica;
+    const { ailment, held, isDiskLow, isLed, applyVersion, sample, standing } = replica;
     const status = {
+      ailment,
       held,
       isDiskLow,
       isLed,

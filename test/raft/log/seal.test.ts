@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import { dirname } from 'node:path';
 import type { FileIdentity, FileStat, Files } from '../../../raft/effects/effects.js';
+import { attempt } from '../../../raft/errors.js';
 import { VoteFile } from '../../../raft/log/index.js';
 import {
   adoptStorage,
@@ -38,7 +39,7 @@ class Server {
     const { disk, statOf } = this;
     const files: Files = new Proxy<FaultyFiles>(disk.files, {
       get(target, name) {
-        if (name !== 'stat') return Reflect.get(target, name, target).bind(target);
+        if (name !== 'stat') return Reflect.get(target, name, target)?.bind(target);
         return (path: string) => {
           const stat = target.stat(path);
           return stat && statOf(stat);
@@ -326,4 +327,38 @@ describe('An honest start', () => {
     );
     server.start();
   });
+});
+
+describe('A seal that is renamed in the background', () => {
+  for (const isFirst of [true, false]) {
+    it(`has the right name after a stop that comes ${isFirst ? 'after' : 'before'} that`, () => {
+      const server = new Server();
+      const { files } = server.disk;
+      let rename = (): void => assert.fail('Nothing was renamed in the background');
+      let finish = (): void => {};
+      const renameInBackground: Files['renameInBackground'] = (source, target, done) => {
+        rename = () => {
+          const error = attempt(() => files.rename(source, target));
+          finish = () => done(error);
+        };
+      };
+      Object.assign(files, { renameInBackground });
+      server.start();
+      // The first frame of a segment renames it at once.
+      server.write();
+      server.write();
+      server.aSecondPasses();
+      server.write();
+      const frames = server.storage.journal.lastFrameNumber;
+      if (isFirst) rename();
+      server.stop();
+      if (!isFirst) rename();
+      finish();
+      const names = files.list(directory).filter((name) => name.startsWith('seal-'));
+      assert.deepEqual(
+        names.map((name) => Number(name.split('-')[2])),
+        [frames],
+      );
+    });
+  }
 });

@@ -64,6 +64,13 @@ const messages: Record<string, Message> = {
   heartbeat: { ...envelope, kind: 'heartbeat', commit: 6, round: 12 },
   'heartbeat, lease': { ...envelope, kind: 'heartbeat', commit: 6, round: 12, asksPromise: true },
   'heartbeatReply, promise': { ...envelope, kind: 'heartbeatReply', round: 12, promiseMs: 775 },
+  'heartbeatReply, ailment': {
+    ...envelope,
+    kind: 'heartbeatReply',
+    round: 12,
+    ailment: 'bad-link',
+    hasBadLink: true,
+  },
   heartbeatReply: { ...envelope, kind: 'heartbeatReply', round: 12 },
   'heartbeatReply, memory': {
     ...envelope,

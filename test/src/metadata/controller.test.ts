@@ -32,10 +32,12 @@ describe('The controller of the metadata group', () => {
         },
         confirm: (done) => done(true),
         changeVoters: () => {},
+        transferLeadership: () => {},
       },
       hub: {
         isUp: () => true,
-        isDiskLow: () => false,
+        upMs: () => 60_000,
+        conditionOf: () => ({}),
         threadGroups: () => [],
         programVersion: () => undefined,
         awayMs: () => 0,
@@ -105,7 +107,8 @@ describe('The controller of the metadata group', () => {
       },
       hub: {
         isUp: () => true,
-        isDiskLow: () => false,
+        upMs: () => 60_000,
+        conditionOf: () => ({}),
         threadGroups: () => [
           [1, 3],
           [2, 4],

@@ -8,8 +8,9 @@
 import { applyChange, type MetadataStep } from '../../../src/metadata/changes.js';
 import { encodeMessage } from '../../../src/metadata/channel.js';
 import type { GroupReport } from '../../../src/metadata/group-report.js';
+import { planTransfers } from '../../../src/metadata/leader-places.js';
 import { updateBetween } from '../../../src/metadata/map-update.js';
-import { isSound, planGroupSteps, planTransfers } from '../../../src/metadata/plan.js';
+import { isSound, planGroupSteps } from '../../../src/metadata/plan.js';
 import { evenMoves } from '../../../src/metadata/rebalance.js';
 import { planRequest } from '../../../src/metadata/requests.js';
 import { planOwners, planSlotSteps } from '../../../src/metadata/slot-plan.js';

@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict';
 import type { PlacedReplica, ServerRecord } from '../../../src/cluster/cluster-map.js';
 import type { GroupReport, GroupStep } from '../../../src/metadata/group-report.js';
-import { emptyState, type MetadataState } from '../../../src/metadata/metadata-state.js';
 import {
-  isSound,
-  type Observed,
-  planDrops,
-  planGroupSteps,
+  planMetadataLeader,
   planTransfers,
-} from '../../../src/metadata/plan.js';
+  planZoneTransfers,
+} from '../../../src/metadata/leader-places.js';
+import { emptyState, type MetadataState } from '../../../src/metadata/metadata-state.js';
+import { isSound, type Observed, planDrops, planGroupSteps } from '../../../src/metadata/plan.js';
 
 function server(serverNumber: number): ServerRecord {
   return {
@@ -167,5 +166,42 @@ describe('The plan of the controller', () => {
       'transferLeadership 1/2',
       'transferLeadership 4/3',
     ]);
+  });
+});
+
+describe('The places of leaders', () => {
+  const all = { 1: 'voter', 2: 'voter', 3: 'voter' } as const;
+  const state = stateOf(3, [all, all, all, all]);
+  const ledBy = (leader: number, lagging: number[] = []): Observed => {
+    const voters = [leader, ...[1, 2, 3].filter((number) => number !== leader)];
+    return observed(...[1, 2, 3, 4].map((group) => report(group, voters, [], lagging)));
+  };
+  const targets = (steps: readonly GroupStep[]): string[] =>
+    shown(steps).map((step) => step.at(-1)!);
+  const isPreferred = (number: number): boolean => number > 1;
+
+  it('are in the preferred zone, on servers that have caught up and are well', () => {
+    const plan = (facts: Observed) => targets(planZoneTransfers(state, { ...facts, isPreferred }));
+    assert.deepEqual(plan(ledBy(1)), ['3', '2', '3', '2']);
+    assert.deepEqual(plan(ledBy(1, [2])), ['3', '3', '3', '3']);
+    assert.deepEqual(plan({ ...ledBy(1, [2]), mayLead: (number) => number !== 3 }), []);
+    assert.deepEqual(plan(ledBy(2)), []);
+  });
+
+  it('are balanced only within the preferred zone', () => {
+    assert.deepEqual(targets(planTransfers(state, { ...ledBy(2), isPreferred })), ['3', '3']);
+  });
+
+  it('are not balanced onto a server that has stepped aside', () => {
+    const mayLead = (number: number): boolean => number !== 3;
+    assert.deepEqual(targets(planTransfers(state, { ...ledBy(2), mayLead })), ['1', '1']);
+  });
+
+  it('include that of the metadata group', () => {
+    const [one, two, three] = state.map.servers.map((each) => each.directoryReplicaId) as string[];
+    const plan = (self: string, voters: string[]) =>
+      planMetadataLeader(state, { ...ledBy(1), isPreferred }, self, voters)?.serverNumber;
+    assert.equal(plan(one!, [one!, three!]), 3);
+    assert.equal(plan(two!, [one!, two!, three!]), undefined);
   });
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { planHandovers, planTransfers } from '../../../src/metadata/plan.js';
+import { planHandovers, planTransfers } from '../../../src/metadata/leader-places.js';
 import type { Answer } from '../../../src/metadata/requests.js';
 import type { ClusterStatus } from '../../../src/metadata/status.js';
 import { SimMetadata, SimServer, serverRecord } from './sim-metadata.js';

@@ -4,6 +4,7 @@
 // The log is one history, to which the leader appends; a replica knows what was applied a little later.
 // A deposed leader goes on for a while as if it led: what it appends is lost.
 
+import assert from 'node:assert/strict';
 import type { Connection, Membership, PeerAddress } from '../../../raft/index.js';
 import type {
   ClusterMap,
@@ -288,6 +289,7 @@ export class SimServer {
           done(leads());
         });
       },
+      transferLeadership: () => assert.fail('No server is in a preferred zone'),
       changeVoters(step, done) {
         world.after(5, () => {
           if (!leads()) return done('it does not lead');

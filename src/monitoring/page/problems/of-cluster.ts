@@ -1,5 +1,6 @@
 // What is wrong with the cluster as a whole, with its groups, and with what its clients do.
 
+import type { Ailment } from '../../../../raft/internal.js';
 import { lostMajorityAdvice, toleranceText } from '../../../cluster/index.js';
 import type { HotKey } from '../../../statistics/index.js';
 import type { Problem } from '../browser/overview.js';
@@ -19,6 +20,7 @@ const finders: readonly Finder[] = [
   lockedSlots,
   silentServers,
   lowDisks,
+  ailingServers,
   unfitReplicas,
   replicasBehind,
   missingVoters,
@@ -137,6 +139,39 @@ function lowDisks(facts: Facts): Problem | undefined {
     title: `${subject('server', servers, 'is', 'are')} below min-free-disk`,
     advice: 'Free space on the disk, enlarge it, or delete keys.',
     servers,
+  };
+}
+
+const ailmentTexts: Readonly<Record<Ailment, { cause: string; advice: string }>> = {
+  'stalled-disk': {
+    cause: 'its disk has stalled',
+    advice: 'Check its volume and the kernel log, and whether its file system is frozen.',
+  },
+  'slow-disk': {
+    cause: 'its disk is much slower than those of the others',
+    advice: 'Check the latency and the limits of its volume, and what else writes there.',
+  },
+  'bad-link': {
+    cause: 'messages between it and the others are lost or late',
+    advice: 'Check the network for packet loss, first at this server.',
+  },
+};
+
+function ailingServers(facts: Facts): Problem | undefined {
+  const ailing = facts.servers.flatMap(({ server, ailment }) =>
+    // A later release may report an ailment that this one does not know.
+    ailment !== undefined && ailment in ailmentTexts ? { server, ...ailmentTexts[ailment] } : [],
+  );
+  const [first, ...others] = ailing;
+  if (first === undefined) return undefined;
+  const also = others.map(({ server, cause }) => ` So has server ${server}: ${cause}.`);
+  return {
+    id: 'ailing',
+    level: 'warning',
+    title: `Server ${first.server} has stepped aside: ${first.cause}`,
+    detail: `It gets no leaderships for a while, and until the fault ends.${also.join('')}`,
+    advice: [...new Set(ailing.map(({ advice }) => advice))].join(' '),
+    servers: ailing.map(({ server }) => server),
   };
 }
 

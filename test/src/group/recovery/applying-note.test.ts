@@ -30,6 +30,29 @@ describe('ApplyingNote', () => {
 
   afterEach(() => fs.rmSync(directory, { recursive: true }));
 
+  it('keeps a note that is written while an older one is on its way', () => {
+    const delayed: (() => void)[] = [];
+    const files: typeof nodeFiles = {
+      ...nodeFiles,
+      open(path, mode) {
+        const file = nodeFiles.open(path, mode);
+        file.write = ([bytes], position, done) =>
+          void delayed.push(() => {
+            file.writeSync(bytes!, position);
+            done(undefined);
+          });
+        return file;
+      },
+    };
+    const note = new ApplyingNote(files, directory, replicaId);
+    note.write(noteOf(1));
+    note.writeInBackground(noteOf(2));
+    note.write(noteOf(3));
+    note.close();
+    delayed[0]!();
+    assert.deepEqual(open().read(), noteOf(3));
+  });
+
   it('is read as it was written last', () => {
     const note = open();
     assert.equal(note.read(), undefined);

@@ -66,6 +66,7 @@ class World {
           this.writes += 1;
           this.file = structuredClone(note);
         },
+        writeInBackground: (note) => this.#options.note.write(note),
         remove: () => {
           this.file = undefined;
         },

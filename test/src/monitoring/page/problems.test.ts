@@ -18,6 +18,13 @@ describe('The problems on the dashboard', () => {
     assert.deepEqual(cluster.titles, []);
   });
 
+  it('name a server that has stepped aside, and the cause', () => {
+    cluster.status.servers[1]!.ailment = 'bad-link';
+    assert.deepEqual(cluster.titles, [
+      'warning: Server 2 has stepped aside: messages between it and the others are lost or late',
+    ]);
+  });
+
   it('name the options in which servers differ', () => {
     const usual = { 'read-mode': 'lease', 'election-timeout-ms': '1000' };
     for (const server of [1, 2]) cluster.vitals(server).commonOptions = usual;
