@@ -23,11 +23,12 @@ import { type Balance, DiskAccount, type DiskReading } from './account.js';
 import type { ClaimRow } from './claim-table.js';
 import {
   assumedSnapshotSeconds,
+  isComparable,
   isPastSoftLimit,
   logBytesPerSecond,
   needsSnapshot,
   type SnapshotTiming,
-  secondsByTimed,
+  scaledSeconds,
   type TimedSnapshot,
 } from './log-pace.js';
 
@@ -188,12 +189,16 @@ export class DiskKeeper implements LogSpace, Backlog {
 
   onSnapshotTaken(bytes: number, milliseconds: number): void {
     const { limits } = this.account;
-    const timedSeconds = secondsByTimed(this.#timed, limits?.own.databaseBytes ?? bytes);
+    const timedSeconds = this.#timedFor(limits?.own.databaseBytes ?? bytes)?.seconds;
     const keptSeconds =
       timedSeconds === undefined
         ? keptAssumptionShare * (limits === undefined ? 0 : assumedSnapshotSeconds(limits))
         : keptTimeShare * timedSeconds;
     this.#timed = { seconds: Math.max(milliseconds / 1000, keptSeconds), bytes };
+  }
+
+  #timedFor(databaseBytes: number): TimedSnapshot | undefined {
+    return this.#timed && isComparable(this.#timed, databaseBytes) ? this.#timed : undefined;
   }
 
   #hasLessRoomThan(share: number): boolean {
@@ -265,9 +270,12 @@ export class DiskKeeper implements LogSpace, Backlog {
 
   #timingOf(balance: Balance): SnapshotTiming {
     const { node, followers } = this.#parts!;
+    const timed = this.#timedFor(balance.own.databaseBytes);
     return {
       expectedSeconds:
-        secondsByTimed(this.#timed, balance.own.databaseBytes) ?? assumedSnapshotSeconds(balance),
+        timed === undefined
+          ? assumedSnapshotSeconds(balance)
+          : scaledSeconds(timed, balance.reading.liveBytes),
       elapsedSeconds: (node.snapshotStatus.takingMs ?? 0) / 1000,
       transferSeconds: followers.transferSeconds,
     };

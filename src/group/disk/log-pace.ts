@@ -37,17 +37,19 @@ export function assumedSnapshotSeconds({ total }: Balance): number {
   return 1 + total.databaseBytes / assumedBytesPerSecond;
 }
 
-/**
- * How long the next snapshot will take. The first one of a growing database is quick, and the next
- * would begin too late by its time. Undefined if the size has changed too much to tell.
- */
-export function secondsByTimed(
-  timed: TimedSnapshot | undefined,
-  databaseBytes: number,
-): number | undefined {
-  if (timed === undefined) return undefined;
+/** A time says little about a database that has grown or shrunk much since. */
+export function isComparable(timed: TimedSnapshot, databaseBytes: number): boolean {
   const ratio = databaseBytes / timed.bytes;
-  return ratio > 1 / 2 && ratio < 2 ? Math.max(1, ratio) * timed.seconds : undefined;
+  return ratio > 1 / 2 && ratio < 2;
+}
+
+/**
+ * How long a snapshot of `live.db` takes now. The first one of a growing database is quick, and the
+ * next would begin too late by its time. The result must not be kept as a time that was measured:
+ * it would be scaled again with each snapshot, and slow writes more and more.
+ */
+export function scaledSeconds({ seconds, bytes }: TimedSnapshot, liveBytes: number): number {
+  return seconds * Math.min(Math.max(liveBytes / bytes, 1), 2);
 }
 
 export function isPastSoftLimit({ total, allowanceBytes }: Balance): boolean {

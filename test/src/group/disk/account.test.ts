@@ -4,7 +4,7 @@ import { ClaimTable } from '../../../../src/group/disk/claim-table.js';
 import {
   logBytesPerSecond,
   needsSnapshot,
-  secondsByTimed,
+  scaledSeconds,
 } from '../../../../src/group/disk/log-pace.js';
 import { leastAllowanceBytes, leastDiskBytes } from '../../../../src/group/disk/plan.js';
 
@@ -210,8 +210,8 @@ describe('The pace of the log', () => {
 describe('The expected time of a snapshot', () => {
   it('grows with the database, and does not shrink with it', () => {
     const seconds = [400, 800, 1500, 2500].map((bytes) =>
-      secondsByTimed({ seconds: 10, bytes: 1000 }, bytes),
+      scaledSeconds({ seconds: 10, bytes: 1000 }, bytes),
     );
-    assert.deepEqual(seconds, [undefined, 10, 15, undefined]);
+    assert.deepEqual(seconds, [10, 10, 15, 20]);
   });
 });
