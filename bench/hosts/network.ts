@@ -24,7 +24,7 @@ export interface Place {
 
 /** Longer than this a packet does not wait for a narrow link. */
 const queueMsMax = 300;
-const nobody = '02:00:00:00:00:fe';
+const unusedHardwareAddress = '02:00:00:00:00:fe';
 
 export function hasFirewall(): boolean {
   return succeeds('nft', 'list', 'tables');
@@ -73,7 +73,14 @@ export class HostNetwork {
   cut(source: number, target: number): void {
     if (!this.#isThere(source)) return;
     this.#cuts.set(`${source} ${target}`, [source, target]);
-    run('ip', ...neighbour(source, 'replace', target), 'lladdr', nobody, 'nud', 'permanent');
+    run(
+      'ip',
+      ...neighbour(source, 'replace', target),
+      'lladdr',
+      unusedHardwareAddress,
+      'nud',
+      'permanent',
+    );
   }
 
   mend(source: number, target: number): void {

@@ -3,7 +3,7 @@
 // A follower learns of that when its connections to the leader close and a new one is refused. That
 // is no proof, because a firewall can do the same. So it only forgets its leader and starts a
 // pre-vote, which the others grant if they have forgotten that leader too. One broken link thus
-// deposes nobody.
+// causes no election.
 //
 // All followers learn of it at the same moment, and would split their votes. They therefore take
 // turns, in an order that each of them computes from the configuration. If some turns have not

@@ -52,7 +52,7 @@ interface Voter {
 const secondMs = 1000;
 /** A snapshot may slow a healthy disk or link down, but not for four times as long. */
 const weightBesideSnapshot = 0.25;
-/** A follower's stall holds nobody up, so it is worth a report only after this many timeouts. */
+/** A stalled follower delays no write, so it is reported only after this many timeouts. */
 const followerStallTimeouts = 5;
 
 const sentences: Readonly<Record<Ailment, string>> = {

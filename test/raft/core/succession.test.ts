@@ -56,7 +56,7 @@ describe('When followers find that their leader has gone', () => {
     assert.deepEqual(leadersOf(cluster), ['3']);
   });
 
-  it('one of them alone deposes nobody', () => {
+  it('one of them alone causes no election', () => {
     const cluster = ledByOne();
     const { term } = cluster.core('1');
     for (let round = 0; round < 10; round += 1) {
