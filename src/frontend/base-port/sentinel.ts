@@ -60,7 +60,8 @@ const tellMs = 5000;
 const suspectMs = 10_000;
 /** The replicas are looked at less often than the master, because that reads the whole map. */
 const ticksPerLook = 10;
-const handOverPollMs = 5;
+/** How often to look for the next leader while somebody waits for it. */
+const pollMs = 5;
 /** Tells other servers that clients use the Sentinels. Those of earlier releases ignore it. */
 const inUse = Buffer.from('sentinel');
 
@@ -69,6 +70,7 @@ export class Sentinel implements SentinelView {
   /** Present once a client has asked any server. Until then no client notices any of this. */
   #cancelTicks: (() => void) | undefined;
   #isStopped = false;
+  #isPolling = false;
   #ticks = 0;
   #leaderlessTicks = 0;
   /** The last master and the usable replicas, as subscribers know them. */
@@ -129,6 +131,17 @@ export class Sentinel implements SentinelView {
   use(): void {
     if (this.#cancelTicks === undefined) this.#options.tellOthers([inUse]);
     this.#follow();
+    if (!this.#isPolling && this.isElecting) this.#pollElection();
+  }
+
+  /** The election after a crash is shorter than a tick, and the client waits for its end. */
+  #pollElection(): void {
+    this.#isPolling = !this.#isStopped && this.isElecting;
+    if (this.#isPolling) this.#options.timers.after(pollMs, () => this.#pollElection());
+    else if (!this.#isStopped) {
+      this.#tellChanges();
+      this.#options.onTick();
+    }
   }
 
   /** Takes words of another server. False when they are about something else. */
@@ -149,9 +162,9 @@ export class Sentinel implements SentinelView {
   async handOver(): Promise<void> {
     const { leaders, serverNumber, settings, timers } = this.#options;
     if (this.#cancelTicks === undefined || !leaders.resign()) return;
-    for (let ms = 0; ms < settings.electionTimeoutMs; ms += handOverPollMs) {
+    for (let ms = 0; ms < settings.electionTimeoutMs; ms += pollMs) {
       if ((this.#leader?.serverNumber ?? serverNumber) !== serverNumber) break;
-      await sleep(timers, handOverPollMs);
+      await sleep(timers, pollMs);
     }
     this.#tellChanges();
   }

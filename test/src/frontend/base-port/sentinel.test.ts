@@ -45,6 +45,8 @@ class Fixture {
   readonly messages: string[] = [];
   readonly told: (readonly Buffer[])[] = [];
   sentAway = 0;
+  checks = 0;
+  readonly polls: (() => void)[] = [];
   #ticker: { readonly ms: number; readonly tick: () => void } | undefined;
   readonly sentinel = new Sentinel({
     serverNumber: 1,
@@ -56,7 +58,10 @@ class Fixture {
       isAnyGroupLed: () => this.isAnyGroupLed,
     },
     timers: {
-      after: () => assert.fail('it must not wait'),
+      after: (_, poll) => {
+        this.polls.push(poll);
+        return () => {};
+      },
       every: (ms, tick) => {
         this.#ticker = { ms, tick };
         return () => {};
@@ -64,7 +69,9 @@ class Fixture {
     },
     publish: (channel, text) => this.messages.push(`${channel} ${text}`),
     tellOthers: (words) => this.told.push(words),
-    onTick: () => {},
+    onTick: () => {
+      this.checks += 1;
+    },
     sendClientsAway: () => {
       this.sentAway += 1;
     },
@@ -138,6 +145,19 @@ describe('Sentinel', () => {
       '+sdown slave host2:8000 host2 8000 @ main host3 8000',
     ]);
     assert.equal(fixture.sentAway, 0);
+  });
+
+  it('lets the clients that have asked during an election go on without waiting for a tick', () => {
+    const fixture = inUse();
+    assert.equal(fixture.polls.length, 0);
+    fixture.leader = undefined;
+    for (let client = 0; client < 3; client++) fixture.sentinel.use();
+    fixture.polls.shift()!();
+    assert.deepEqual([fixture.polls.length, fixture.checks], [1, 0]);
+    fixture.leader = 'm3';
+    fixture.polls.shift()!();
+    assert.deepEqual([fixture.polls.length, fixture.checks], [0, 1]);
+    assert.equal(fixture.messages[0], '+switch-master main host2 8000 host3 8000');
   });
 
   it('says nothing when the same server is elected again', () => {
