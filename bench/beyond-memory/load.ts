@@ -21,6 +21,7 @@ export interface LoadFigures {
   readonly requests: number;
   readonly perSecond: number;
   readonly p99Ms: number;
+  readonly longestMs: number;
 }
 
 export async function runLoad(port: number, load: Load): Promise<LoadFigures> {
@@ -29,6 +30,7 @@ export async function runLoad(port: number, load: Load): Promise<LoadFigures> {
   const latencies = new Histogram();
   const beganMs = performance.now();
   let next = 0;
+  let longestMs = 0;
   const work = async (client: Client): Promise<void> => {
     for (let nowMs = beganMs; next < requests && nowMs < beganMs + seconds * 1000; ) {
       if (load.ended?.aborted) return;
@@ -41,6 +43,7 @@ export async function runLoad(port: number, load: Load): Promise<LoadFigures> {
       await client.send(exchange);
       nowMs = performance.now();
       latencies.record(nowMs - sentMs);
+      longestMs = Math.max(longestMs, nowMs - sentMs);
     }
   };
   try {
@@ -49,7 +52,7 @@ export async function runLoad(port: number, load: Load): Promise<LoadFigures> {
     for (const client of clients) client.close();
   }
   const rate = (next / (performance.now() - beganMs)) * 1000;
-  return { requests: next, perSecond: rate, p99Ms: latencies.quantileMs(0.99) };
+  return { requests: next, perSecond: rate, p99Ms: latencies.quantileMs(0.99), longestMs };
 }
 
 /** Waits for a reply on each connection, because a server under load accepts them slowly. */

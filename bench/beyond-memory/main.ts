@@ -9,6 +9,7 @@ import { makeDirectory } from '../directory.js';
 import { describeMachine } from '../machine.js';
 import { documents, stream } from './collections.js';
 import { inMemory } from './in-memory.js';
+import { queue } from './queue.js';
 import { Results, type Run } from './run.js';
 import type { Store } from './server.js';
 import { Strings } from './strings.js';
@@ -25,6 +26,7 @@ const rows: Record<string, (run: Run) => Promise<void>> = {
   documents: forEachStore(documents),
   indexed: forEachStore((run, store) => documents(run, store, true)),
   stream: forEachStore(stream),
+  queue: forEachStore(queue),
   snapshot: forEachStore(snapshot),
   mixed,
   'in-memory': inMemory,

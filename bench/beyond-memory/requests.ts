@@ -9,6 +9,7 @@ import type { Exchange } from './client.js';
 export const valueBytes = 4096;
 export const documentBytes = 100_000;
 export const entryBytes = 1000;
+export const jobBytes = 1024;
 
 const offsets = 2 ** 26;
 const zeros = Buffer.alloc(16);
@@ -84,6 +85,18 @@ export function addEntry(number: number, length = entryBytes): Exchange {
   const id = `${number}-1`;
   const head = `${words(['XADD', 'stream', id, 'data'], 1)}$${length}\r\n`;
   return { request: [head, randomBytes(number, length), '\r\n'], reply: [bulk(id)] };
+}
+
+/** For a single producer, on a queue that was empty. */
+export function pushJob(number: number): Exchange {
+  const head = `${words(['LPUSH', 'queue'], 1)}$${jobBytes}\r\n`;
+  return { request: [head, randomBytes(number, jobBytes), '\r\n'], reply: [`:${number + 1}\r\n`] };
+}
+
+/** For a single consumer. */
+export function popJob(number: number): Exchange {
+  const reply = [`$${jobBytes}\r\n`, randomBytes(number, jobBytes), '\r\n'];
+  return { request: [words(['RPOP', 'queue'])], reply };
 }
 
 export function readEntries(first: number, count: number): Exchange {

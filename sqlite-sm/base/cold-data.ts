@@ -53,6 +53,8 @@ export interface ColdReader {
   fetch(wanted: readonly ColdData[], done: () => void): () => void;
   /** A hint that later reads need this data. Returns whether it is being fetched. */
   prefetch(wanted: readonly ColdData[]): boolean;
+  /** As `prefetch`, for data that later entries are going to need. Also while one is applied. */
+  prefetchForEntries(wanted: readonly ColdData[]): void;
   /** Reads the rows as they are now, even if their key changes. The data stays cold. */
   readInOrder(data: ColdData, done: (bytes: Buffer) => void): void;
   /** Fetched data would soon displace other values. */
@@ -78,6 +80,7 @@ export const noColdData: ColdReader = {
   canFetch: false,
   fetch: refuse,
   prefetch: refuse,
+  prefetchForEntries: refuse,
   readInOrder: refuse,
   isMemoryShort: false,
   readAheadBytes: 0,

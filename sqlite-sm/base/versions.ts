@@ -193,6 +193,8 @@ export const featureVersions = {
 
   /** Indexes whose words are cut by the Unicode rules. */
   unicodeWords: 22,
+  /** Long lists have summaries in the database, move as changes, and are sampled in excerpts. */
+  coldLists: 22,
 } satisfies Record<string, number>;
 
 /**
@@ -309,6 +311,9 @@ const priceVersions = {
   feedMatch: [19, 200],
   /** Each byte that is noted or read for the events of such changes. */
   feedByte: [19, 1],
+
+  /** Each byte of a long list that a search passes, which may be on disk (list/search-price.ts). */
+  searchedListByte: [22, 1],
 } as const satisfies Record<string, readonly [number, number]>;
 
 export type Prices = { readonly [Price in keyof typeof priceVersions]: number };

@@ -24,7 +24,8 @@ type Later =
   | 'extendedSearch'
   | 'suggestions'
   | 'shapesAndPayloads'
-  | 'unicodeWords';
+  | 'unicodeWords'
+  | 'coldLists';
 
 // biome-ignore lint/suspicious/noExplicitAny: see above.
 export interface Features extends Omit<AllFeatures, Later>, Partial<Record<Later, any>> {}

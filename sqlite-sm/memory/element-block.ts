@@ -6,6 +6,7 @@
 
 import type { Buffer } from 'node:buffer';
 import { isSameName } from '../base/bytes.js';
+import { type Element, makeElement } from '../base/element.js';
 import {
   countElements,
   elementEnd,
@@ -66,6 +67,22 @@ export function walkFrom(
   return isBackwards ? onElements(bytes, start, elementEnd(bytes, at)) : onElements(bytes, at, end);
 }
 
+/** As `Collection.walk`, for blocks in their order. */
+export function walkElements(
+  blocks: Iterable<ElementBlock>,
+  from: number,
+  onElement: (element: Element) => boolean,
+): void {
+  for (const { bytes, start, end, position } of blocks) {
+    let next = position;
+    const isGoingOn = walkForwards(bytes, start, end, (_, at) => {
+      const number = next++;
+      return number < from || onElement(makeElement(number, readElement(bytes, at)));
+    });
+    if (!isGoingOn) return;
+  }
+}
+
 /** `values` take the place of so many elements from `index` on. */
 export function splice(
   block: ElementBlock,
@@ -122,6 +139,11 @@ export function withoutEqual(
 /** How many elements of the block `withoutEqual` has passed, up to the last one that it removed. */
 export function passedCount({ count }: Positions, changed: ChangedBlock, isBackwards: boolean) {
   return count - (isBackwards ? changed.leading : changed.trailing);
+}
+
+/** The size of the elements that `passedCount` counts. */
+export function passedBytes(block: ElementBlock, { pieces }: ChangedBlock, isBackwards: boolean) {
+  return block.end - block.start - pieces.at(isBackwards ? 0 : -1)!.length;
 }
 
 /** Whether the element between `start` and `end` has these bytes. */

@@ -3,13 +3,15 @@
 import type { ColdRange } from '../base/element.js';
 import type { Undo } from './undo.js';
 
-/** A larger collection stays in memory, because other clients wait while one is loaded. */
-const wholeBytesMax = 8 * 1024 * 1024;
-const wholeCountMax = 32 * 1024;
+/**
+ * A larger collection does not leave memory as a whole, because other clients wait while one is
+ * loaded. Only tests change these.
+ */
+export const wholeLimits = { bytes: 8 * 1024 * 1024, count: 32 * 1024 };
 
 /** Whether a collection of so many bytes and elements may leave memory as a whole. */
 export function fitsOneLoad(byteLength: number, count: number): boolean {
-  return byteLength <= wholeBytesMax && count <= wholeCountMax;
+  return byteLength <= wholeLimits.bytes && count <= wholeLimits.count;
 }
 
 export interface Eviction {
@@ -29,6 +31,8 @@ export interface Large {
   readonly leavableBytes?: number;
   /** @internal The memory that its parts would take which are only in live.db. */
   readonly coldBytes?: number;
+  /** @internal It leaves memory through `evict`, and not as a whole. */
+  readonly leavesInParts?: boolean;
   /**
    * @internal Evicts some parts, between two commands. Returns false if another call cannot free
    * memory before a write-back.

@@ -5,6 +5,8 @@
 // A node is found by its number or by that of an element: run by run from the nearer end, then node
 // by node. Inserting or removing a node moves part of one run. So both ends are as near as they can
 // be, and a list of millions has a few hundred runs.
+//
+// Beside each node is the number of the write-back that takes its last change.
 
 import assert from 'node:assert/strict';
 
@@ -16,9 +18,9 @@ import assert from 'node:assert/strict';
  * compiled before then converts every object that it makes.
  */
 export class ListNode {
-  /** In the slabs: see `quicklist.ts`. */
+  /** In the slabs, or the id of a segment: see `types/list/list-nodes.ts`. */
   readonly block: number;
-  /** The length of the block in bytes. */
+  /** The length of the block in bytes. 0 for a segment. */
   readonly capacity: number;
   /** Where the elements are in the block. */
   readonly start: number;
@@ -61,8 +63,14 @@ interface Place {
 const runNodesMax = 256;
 /** Most lists have few. */
 const firstRunNodes = 4;
-const wordsPerNode = 5;
+/** Neighbours that have no more nodes together become one run. */
+const mergedNodesMax = 192;
+const wordsPerNode = 6;
+const capacityWord = 1;
+const startWord = 2;
+const endWord = 3;
 const countWord = 4;
+const writeBackWord = 5;
 
 export class NodeSequence {
   /** None is empty. */
@@ -71,14 +79,21 @@ export class NodeSequence {
   #elementCount = 0;
   #byteLength = 0;
 
-  copy(): NodeSequence {
+  /** Of the nodes from one number up to another. */
+  copy(from: number, to: number): NodeSequence {
     const copy = new NodeSequence();
-    for (const run of this.#runs) {
-      copy.#runs.push({ ...run, words: run.words.slice(), positions: run.positions.slice() });
-    }
-    copy.#length = this.#length;
-    copy.#elementCount = this.#elementCount;
-    copy.#byteLength = this.#byteLength;
+    this.#visitRuns(from, to, ({ words, positions }, first, end) => {
+      const run = makeRun(positions.length);
+      run.words.set(words.subarray(wordsPerNode * first, wordsPerNode * end));
+      run.positions.set(positions.subarray(first, end));
+      run.length = end - first;
+      run.elementCount = sumOf(run, 0, run.length, countWord);
+      copy.#runs.push(run);
+      copy.#length += run.length;
+      copy.#elementCount += run.elementCount;
+      copy.#byteLength += bytesOf(run, 0, run.length);
+      return true;
+    });
     return copy;
   }
 
@@ -100,21 +115,40 @@ export class NodeSequence {
     return readNode(run, at);
   }
 
-  set(number: number, node: ListNode): void {
+  /** The nodes that stand for segments. */
+  *coldNodes(): Generator<ListNode> {
+    for (const run of this.#runs) {
+      for (let at = 0; at < run.length; at++) {
+        if (run.words[wordsPerNode * at + capacityWord] === 0) yield readNode(run, at);
+      }
+    }
+  }
+
+  writeBackOf(number: number): number {
+    const { run, at } = this.#find(number);
+    return run.words[wordsPerNode * at + writeBackWord] as number;
+  }
+
+  setWriteBack(number: number, writeBack: number): void {
+    const { run, at } = this.#find(number);
+    run.words[wordsPerNode * at + writeBackWord] = writeBack;
+  }
+
+  set(number: number, node: ListNode, writeBack: number): void {
     const { run, at } = this.#find(number);
     this.#count(run, readNode(run, at), -1);
-    writeNode(run, at, node);
+    writeNode(run, at, node, writeBack);
     this.#count(run, node, 1);
   }
 
   /** Before the node that has this number now, or at the end. */
-  insert(number: number, node: ListNode): void {
+  insert(number: number, node: ListNode, writeBack: number): void {
     const { run, at } = this.#findSpace(number);
-    if (run.length * wordsPerNode === run.words.length) lengthen(run);
+    if (run.length * wordsPerNode === run.words.length) lengthen(run, 2 * run.length);
     move(run, at, at + 1);
     run.length++;
     this.#length++;
-    writeNode(run, at, node);
+    writeNode(run, at, node, writeBack);
     this.#count(run, node, 1);
   }
 
@@ -134,20 +168,72 @@ export class NodeSequence {
       this.#length -= end - at;
       if (run.length === 0) this.#runs.splice(this.#runs.indexOf(run), 1);
     }
+    if (from > 0 && from < this.#length) this.#mergeAround(this.#find(from).run);
     return removed;
   }
 
-  /** The number of the first node with elements at this position or behind it. */
-  findPosition(position: number): number {
-    let low = 0;
-    let high = this.#length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      const node = this.at(middle);
-      if (node.position + node.count <= position) low = middle + 1;
-      else high = middle;
+  /** Eviction leaves a few nodes of each run, and each run has the memory for 256. */
+  #mergeAround(run: Run): void {
+    const runAt = this.#runs.indexOf(run);
+    this.#mergeWithNext(runAt);
+    if (runAt > 0) this.#mergeWithNext(runAt - 1);
+  }
+
+  #mergeWithNext(runAt: number): void {
+    const run = this.#runs[runAt] as Run;
+    const next = this.#runs[runAt + 1];
+    if (next === undefined || run.length + next.length > mergedNodesMax) return;
+    if (run.positions.length < runNodesMax) lengthen(run, runNodesMax);
+    run.words.set(next.words.subarray(0, wordsPerNode * next.length), wordsPerNode * run.length);
+    run.positions.set(next.positions.subarray(0, next.length), run.length);
+    run.length += next.length;
+    run.elementCount += next.elementCount;
+    this.#runs.splice(runAt + 1, 1);
+  }
+
+  /** The number of the first such node from one number up to another, or else `to`. */
+  findNode(
+    from: number,
+    to: number,
+    isWanted: (capacity: number, writeBack: number) => boolean,
+  ): number {
+    let number = from;
+    this.#visitRuns(from, to, ({ words }, first, end) => {
+      for (let word = wordsPerNode * first; word < wordsPerNode * end; word += wordsPerNode) {
+        if (isWanted(words[word + capacityWord] as number, words[word + writeBackWord] as number))
+          return false;
+        number++;
+      }
+      return true;
+    });
+    return number;
+  }
+
+  /** How many elements and bytes the nodes before this one have. */
+  sizeBefore(number: number): { readonly count: number; readonly byteLength: number } {
+    const size = { count: 0, byteLength: 0 };
+    this.#visitRuns(0, number, (run, first, end) => {
+      size.count += sumOf(run, first, end, countWord);
+      size.byteLength += bytesOf(run, first, end);
+      return true;
+    });
+    return size;
+  }
+
+  /** Calls back with the part of each run that has nodes from one number up to another. */
+  #visitRuns(
+    from: number,
+    to: number,
+    onRun: (run: Run, first: number, end: number) => boolean,
+  ): void {
+    let before = 0;
+    for (const run of this.#runs) {
+      if (before >= to) return;
+      const first = Math.max(0, from - before);
+      const end = Math.min(run.length, to - before);
+      if (first < end && !onRun(run, first, end)) return;
+      before += run.length;
     }
-    return low;
   }
 
   /** The number of the node that has this element, and how many elements are before that node. */
@@ -231,9 +317,7 @@ export class NodeSequence {
     second.words.set(run.words.subarray(wordsPerNode * half, wordsPerNode * run.length));
     second.positions.set(run.positions.subarray(half, run.length));
     second.length = run.length - half;
-    for (let at = 0; at < second.length; at++) {
-      second.elementCount += second.words[wordsPerNode * at + countWord] as number;
-    }
+    second.elementCount = sumOf(second, 0, second.length, countWord);
     run.length = half;
     run.elementCount -= second.elementCount;
     this.#runs.splice(this.#runs.indexOf(run) + 1, 0, second);
@@ -249,8 +333,18 @@ function makeRun(nodesMax: number): Run {
   };
 }
 
-function lengthen(run: Run): void {
-  const longer = makeRun(2 * run.length);
+function sumOf({ words }: Run, first: number, end: number, word: number): number {
+  let sum = 0;
+  for (let at = first; at < end; at++) sum += words[wordsPerNode * at + word] as number;
+  return sum;
+}
+
+function bytesOf(run: Run, first: number, end: number): number {
+  return sumOf(run, first, end, endWord) - sumOf(run, first, end, startWord);
+}
+
+function lengthen(run: Run, nodesMax: number): void {
+  const longer = makeRun(nodesMax);
   longer.words.set(run.words);
   longer.positions.set(run.positions);
   run.words = longer.words;
@@ -266,20 +360,21 @@ function move(run: Run, from: number, to: number): void {
 function readNode({ words, positions }: Run, at: number): ListNode {
   const word = wordsPerNode * at;
   return new ListNode(
-    { block: words[word] as number, capacity: words[word + 1] as number },
-    words[word + 2] as number,
-    words[word + 3] as number,
+    { block: words[word] as number, capacity: words[word + capacityWord] as number },
+    words[word + startWord] as number,
+    words[word + endWord] as number,
     words[word + countWord] as number,
     positions[at] as number,
   );
 }
 
-function writeNode({ words, positions }: Run, at: number, node: ListNode): void {
+function writeNode({ words, positions }: Run, at: number, node: ListNode, writeBack: number): void {
   const word = wordsPerNode * at;
   words[word] = node.block;
-  words[word + 1] = node.capacity;
-  words[word + 2] = node.start;
-  words[word + 3] = node.end;
+  words[word + capacityWord] = node.capacity;
+  words[word + startWord] = node.start;
+  words[word + endWord] = node.end;
   words[word + countWord] = node.count;
+  words[word + writeBackWord] = writeBack;
   positions[at] = node.position;
 }

@@ -240,6 +240,8 @@ export class Slabs {
     this.#slabs[number] = undefined;
     this.#freeSlabNumbers.push(number);
     this.#byteLength -= slab.bytes.length;
+    // A list whose nodes have all left memory must not take a megabyte for the next one.
+    if (this.#byteLength === 0) this.#nextSlabBytes = [];
   }
 
   /**

@@ -106,6 +106,10 @@ export class DiskColdReader implements ColdReader {
   prefetch(wanted: readonly ColdData[]): boolean {
     return this.mayWait && this.#prefetches.start(wanted);
   }
+
+  prefetchForEntries(wanted: readonly ColdData[]): void {
+    if (this.isFetchUseful && !this.isStalled) this.#prefetches.start(wanted);
+  }
 }
 
 function readRows(disk: Disk, { rows, byteLength }: ColdData): Buffer {

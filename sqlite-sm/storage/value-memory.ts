@@ -205,7 +205,7 @@ export class ValueMemory {
 
   /**
    * Memory may have the only intact copy of a value. Until `stop`, only those values leave it that
-   * are cold now, and have not changed since this version, and streams that do not fit anyway.
+   * are cold now, and have not changed since this version, and collections with cold parts.
    */
   distrustFile(lastVersion: number): void {
     const cold = new WeakMap<Keys, EntrySet>();

@@ -64,6 +64,8 @@ export interface CollectionDefinition<Value extends Collection = Collection>
   readonly type: CollectionType<Value>;
   /** The lowest apply version at which another group can store these elements of a value. */
   applyVersionOf(elements: readonly Element[]): number;
+  /** For a type with `Collection.patch`: the lowest apply version of a group that can take one. */
+  readonly patchVersion?: number;
   /** Redis' number for the type in DEBUG DIGEST. */
   readonly digestNumber: number;
   /** Adds an element for DEBUG DIGEST. Returns false if it has expired by `stampMs`. */

@@ -52,7 +52,7 @@ export class ColdCollections {
     const mayLeave =
       large === undefined
         ? length >= valueInFileBytesMin
-        : large.evict === undefined && (large.leavableBytes ?? 0) > 0;
+        : large.leavesInParts !== true && (large.leavableBytes ?? 0) > 0;
     if (!mayLeave || !blocks.isEvictable(entry)) {
       return large !== undefined && this.evictParts(keys, entry);
     }
@@ -70,7 +70,7 @@ export class ColdCollections {
   evictParts(keys: Keys, entry: number): boolean {
     const number = keys.collection(entry);
     const large = keys.large.get(number);
-    if (large?.evict === undefined || !large.leavableBytes) return false;
+    if (large?.evict === undefined || !large.leavesInParts || !large.leavableBytes) return false;
     if (!this.#owner.cold.readsElements) return false;
     const hasProgressed = large.evict(this.#evictionOf(keys, entry));
     keys.large.count(number);

@@ -13,7 +13,7 @@ import {
   unpackReply,
 } from '../../../resp/internal.js';
 import { type Element, makeElement, type NumberRange } from '../../base/element.js';
-import { applyVersionMax, featureVersions } from '../../base/versions.js';
+import { applyVersionMax } from '../../base/versions.js';
 import type { Expiry } from '../../memory/entries.js';
 import type { Keys } from '../../memory/keys.js';
 import { collectionDefinitionOf } from '../../types/registry.js';
@@ -35,7 +35,7 @@ export type KeyPiece =
       readonly head: MovedHead;
       readonly elements: readonly Element[];
     }
-  /** Changes of a stream in earlier pieces: see `Collection.patch`. */
+  /** Changes of a stream or list in earlier pieces: see `Collection.patch`. */
   | {
       readonly kind: 'patch';
       readonly head: MovedHead;
@@ -59,7 +59,7 @@ export function headOf(db: number, keys: Keys, entry: number, name: Buffer): Mov
   return { db, name, type: keys.type(entry), version, expiry: keys.expiry(entry) };
 }
 
-/** `moreBytes` needs the feature `longRecords`, and `patch` needs `coldStorage`. */
+/** `moreBytes` needs the feature `longRecords`, and `patch` the `patchVersion` of its type. */
 const kindNumbers = {
   string: 1,
   elements: 2,
@@ -90,8 +90,8 @@ export function applyVersionOfPieces(pieces: readonly KeyPiece[]): number {
   let version = 1;
   for (const piece of pieces) {
     if (!('elements' in piece)) continue;
-    if (piece.kind === 'patch') version = Math.max(version, featureVersions.coldStorage);
     const definition = collectionDefinitionOf(piece.head.type);
+    if (piece.kind === 'patch') version = Math.max(version, definition.patchVersion ?? Infinity);
     version = Math.max(version, definition.applyVersionOf(piece.elements));
   }
   return version;

@@ -5,8 +5,9 @@
 //   the rest of a long collection           ┘
 //
 // The target has everything as of now when there is no next batch. A key that changes after it was
-// sent is sent again, but of a long stream only the changes (stream-transfer.ts). None of this is
-// state: it lives and ends with the leader that makes the copy, and the next leader begins anew.
+// sent is sent again, but of a long stream or list only the changes (collection-transfer.ts). None
+// of this is state: it lives and ends with the leader that makes the copy, and the next leader
+// begins anew.
 
 import type { Buffer } from 'node:buffer';
 import { type ColdData, ColdMiss } from '../../base/cold-data.js';
@@ -21,6 +22,8 @@ import { featuresAt } from '../../base/versions.js';
 import type { Collections } from '../../keyspace/containers/collections.js';
 import type { KeyChanges } from '../../keyspace/key-changes.js';
 import type { Keys } from '../../memory/keys.js';
+import { collectionDefinitionOf } from '../../types/registry.js';
+import { CollectionTransfer, walkUntilCold } from './collection-transfer.js';
 import {
   applyVersionOfPieces,
   byteLengthOfElement,
@@ -30,7 +33,6 @@ import {
   type MovedHead,
   packPieces,
 } from './moved-keys.js';
-import { StreamTransfer, walkUntilCold } from './stream-transfer.js';
 
 /** The state that `SlotCopy` reads. It is another object after a snapshot was installed. */
 export interface CopiedKeyspace {
@@ -69,7 +71,7 @@ export class SlotCopy {
   readonly #changed = new Map<string, NamedKey>();
   #long: LongKey | undefined;
   /** By the same ids as `#changed`. */
-  readonly #transfers = new Map<string, StreamTransfer>();
+  readonly #transfers = new Map<string, CollectionTransfer>();
   #hasParts = false;
   #applyVersion = 1;
   /** How many more keys and elements fit into the current batch. */
@@ -277,7 +279,7 @@ export class SlotCopy {
   #pieceOf(db: number, keys: Keys, entry: number, bytesMax: number): KeyPiece {
     const name = keys.blocks.name(entry);
     const piece =
-      this.#restOfStream({ db, name }, bytesMax) ??
+      this.#restOfTransfer({ db, name }, bytesMax) ??
       this.#firstPieceOf(headOf(db, keys, entry, name), keys, entry, bytesMax);
     this.#changed.delete(`${db} ${mapKeyOf(name)}`);
     return piece;
@@ -293,18 +295,19 @@ export class SlotCopy {
   }
 
   #beginTransfer(head: MovedHead, keys: Keys, entry: number, next: number): void {
-    // A packed stream is short.
+    // A packed collection is short.
     if (keys.large.get(keys.collection(entry)) === undefined) return;
-    const stream = this.#keyspace().collections.at(keys, entry);
-    if (stream.patch === undefined || !stream.data.owner.budget.features.coldStorage) return;
+    const collection = this.#keyspace().collections.at(keys, entry);
+    const { patchVersion = Infinity } = collectionDefinitionOf(head.type);
+    if (collection.data.owner.applyVersion() < patchVersion) return;
     this.#transfers.set(
       `${head.db} ${mapKeyOf(head.name)}`,
-      new StreamTransfer(stream, head, next),
+      new CollectionTransfer(collection, head, next),
     );
   }
 
-  /** Undefined unless the target has a part of this very stream. */
-  #transferOf(db: number, name: Buffer, entry: number): StreamTransfer | undefined {
+  /** Undefined unless the target has a part of this very collection. */
+  #transferOf(db: number, name: Buffer, entry: number): CollectionTransfer | undefined {
     if (this.#transfers.size === 0) return undefined;
     const keys = this.#databases[db] as Keys;
     const id = `${db} ${mapKeyOf(name)}`;
@@ -320,15 +323,15 @@ export class SlotCopy {
     this.#transfers.delete(id);
   }
 
-  #restOfStream({ db, name }: NamedKey, bytesMax: number): KeyPiece | undefined {
+  #restOfTransfer({ db, name }: NamedKey, bytesMax: number): KeyPiece | undefined {
     if (this.#transfers.size === 0) return undefined;
     const keys = this.#databases[db] as Keys;
     const entry = keys.find(name);
     const transfer = this.#transferOf(db, name, entry);
     if (transfer === undefined) return undefined;
     const head = headOf(db, keys, entry, name);
-    const stream = this.#keyspace().collections.at(keys, entry);
-    const piece = transfer.nextPiece(stream, head, bytesMax, this.#itemsLeft);
+    const collection = this.#keyspace().collections.at(keys, entry);
+    const piece = transfer.nextPiece(collection, head, bytesMax, this.#itemsLeft);
     this.#changed.delete(`${db} ${mapKeyOf(name)}`);
     this.#long = transfer.hasMore ? { db, name, version: head.version, from: 0 } : undefined;
     return piece;
@@ -337,8 +340,8 @@ export class SlotCopy {
   #restOfLong(bytesMax: number): KeyPiece | undefined {
     const long = this.#long;
     if (long === undefined) return undefined;
-    const ofStream = this.#restOfStream(long, bytesMax);
-    if (ofStream !== undefined) return ofStream;
+    const ofTransfer = this.#restOfTransfer(long, bytesMax);
+    if (ofTransfer !== undefined) return ofTransfer;
     this.#long = undefined;
     const { db, name, version, from } = long;
     const keys = this.#databases[db] as Keys;

@@ -5,7 +5,7 @@
 
 import { Buffer } from 'node:buffer';
 import { checksumOfAll, checksumOfElement } from '../../base/cold-range.js';
-import { makeElement } from '../../base/element.js';
+import { makeElement, type NumberRange } from '../../base/element.js';
 import type { Database, RowStatement, WriteStatement } from '../database.js';
 import { hasTable } from '../schema.js';
 import type { StoredRange } from './cold-range-rows.js';
@@ -27,17 +27,21 @@ const definition = `CREATE TABLE IF NOT EXISTS cold_ranges ( -- elements that a 
 type Row = readonly [number, number, number, number, number, summary: unknown, number];
 
 const rowsAtOnce = 1000;
-const cachedEndsMax = 10_000;
+const cachedBoundsMax = 10_000;
 
 export class ColdRangeTable {
   readonly #insert: WriteStatement;
   readonly #copy: WriteStatement;
   readonly #remove: WriteStatement;
+  readonly #begin: RowStatement<number>;
   readonly #end: RowStatement<number>;
   /** False saves all statements for data that has always fitted into memory. */
   mayHaveRows: boolean;
-  /** A cache, by collection: no range goes beyond this number. */
-  readonly #ends = new Map<number, number>();
+  /**
+   * A cache, by collection: all its ranges lie within these numbers. A queue changes only outside
+   * them, and would otherwise cost a statement for each push and pop.
+   */
+  readonly #bounds = new Map<number, NumberRange>();
 
   /** Creates the table if the file lacks it. */
   constructor(database: Database) {
@@ -47,6 +51,9 @@ export class ColdRangeTable {
     this.#copy = database.prepareWrite(
       `INSERT INTO cold_ranges SELECT ?, from_number, to_number, type, checksum, summary,
        row_checksum FROM cold_ranges WHERE collection = ?`,
+    );
+    this.#begin = database.prepareColumn(
+      'SELECT from_number FROM cold_ranges WHERE collection = ? ORDER BY from_number LIMIT 1',
     );
     this.#end = database.prepareColumn(
       'SELECT to_number FROM cold_ranges WHERE collection = ? ORDER BY from_number DESC LIMIT 1',
@@ -64,27 +71,30 @@ export class ColdRangeTable {
     this.removeOverlapping(collection, from, to);
     this.#insert.run(collection, from, to, typeCode, checksum, summary, rowChecksumOf(range));
     this.mayHaveRows = true;
-    this.#ends.delete(collection);
+    this.#bounds.delete(collection);
   }
 
   copy(collection: number, source: number): void {
     if (this.mayHaveRows) this.#copy.run(collection, source);
-    this.#ends.delete(collection);
+    this.#bounds.delete(collection);
   }
 
   removeOverlapping(collection: number, from: number, to: number): void {
-    if (!this.mayHaveRows || from >= this.#endOf(collection)) return;
+    if (!this.mayHaveRows) return;
+    const [begin, end] = this.#boundsOf(collection);
+    if (from >= end || to <= begin) return;
     const { changes } = this.#remove.run(collection, from, to, collection, from, from);
-    if (changes > 0) this.#ends.delete(collection);
+    if (changes > 0) this.#bounds.delete(collection);
   }
 
-  #endOf(collection: number): number {
-    let end = this.#ends.get(collection);
-    if (end !== undefined) return end;
-    if (this.#ends.size === cachedEndsMax) this.#ends.clear();
-    end = this.#end.get(collection) ?? -Infinity;
-    this.#ends.set(collection, end);
-    return end;
+  #boundsOf(collection: number): NumberRange {
+    let bounds = this.#bounds.get(collection);
+    if (bounds !== undefined) return bounds;
+    if (this.#bounds.size === cachedBoundsMax) this.#bounds.clear();
+    const end = this.#end.get(collection);
+    bounds = end === undefined ? [Infinity, -Infinity] : [this.#begin.get(collection) ?? end, end];
+    this.#bounds.set(collection, bounds);
+    return bounds;
   }
 }
 

@@ -6,6 +6,7 @@ import { dumpedParts } from '../shared/compared-parts.js';
 import { popMany, restore, rewrite, withoutBlocking } from '../shared/effects.js';
 import { rebuildByAdding } from '../shared/rebuild.js';
 import { blockingListCommands } from './commands/blocking.js';
+import { coldElements } from './commands/cold-elements.js';
 import { listElementCommands } from './commands/elements.js';
 import { type List, listType } from './list.js';
 import { dumpList, exportLists, listRdbTypes, loadList } from './rdb.js';
@@ -15,6 +16,7 @@ export const listDefinition: CollectionDefinition<List> = {
   module: undefined,
   commands: [...listElementCommands, ...blockingListCommands],
   applyVersionOf: () => featureVersions.collections,
+  patchVersion: featureVersions.coldLists,
   rdbTypes: listRdbTypes,
   load: loadList,
   dump: dumpList,
@@ -26,6 +28,7 @@ export const listDefinition: CollectionDefinition<List> = {
     digest.mix(name);
     return true;
   },
+  coldData: coldElements,
   verbatimWrites: 'linsert lmove lpop lpush lpushx lrem lset ltrim rpop rpoplpush rpush rpushx',
   effectRules: {
     'blpop brpop': withoutBlocking,

@@ -8,7 +8,7 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { putBytes } from '../../base/bytes.js';
-import type { Element } from '../../base/element.js';
+import type { ColdRange, Element, NumberRange } from '../../base/element.js';
 import { makeElement, numberBytes } from '../../base/element.js';
 import { type CollectionData, rangeMin } from '../../keyspace/containers/collection-data.js';
 import type {
@@ -27,6 +27,7 @@ import {
   type RowLog,
   splice,
   tellRows,
+  walkElements,
   walkFrom,
   withoutEqual,
 } from '../../memory/element-block.js';
@@ -43,7 +44,9 @@ import {
   walkForwards,
   writeElement,
 } from '../../memory/listpack.js';
+import { Excerpt } from './excerpt.js';
 import { Quicklist } from './quicklist.js';
+import { freeSearchBytes, SearchPrice } from './search-price.js';
 
 /**
  * Redis' `list-max-listpack-size` of -2 is 8 KiB. A list that was larger stays `quicklist` down to
@@ -58,6 +61,14 @@ const quicklistForm = 1;
 const rowBytes = 16;
 const positionBytes = 8;
 const headBytes = positionBytes + 4;
+/** A packed element is at most so much longer than its text. */
+const packingBytesMax = 10;
+/** A `BulkWriter` tells the budget less than this too little. */
+const untoldBytesMax = 1024 * 1024;
+/** Measuring a range passes all nodes before it, which only a long range pays for. */
+const measuredBytesMin = 32 * 1024 * 1024;
+/** A sample takes so much of a longer list. */
+const excerptBytes = 4 * 1024 * 1024;
 
 export const listType: CollectionType<List> = {
   code: 3,
@@ -96,6 +107,11 @@ export class List implements Collection, RowLog {
     return this.#quicklist?.length ?? this.#block.count;
   }
 
+  /** Undefined for a short list. */
+  get quicklist(): Quicklist | undefined {
+    return this.#quicklist;
+  }
+
   /** Bytes of the elements, as Redis packs them. */
   #byteLength(): number {
     return this.#quicklist?.byteLength ?? this.#block.end - this.#block.start;
@@ -114,7 +130,7 @@ export class List implements Collection, RowLog {
   }
 
   #read(index: number): Buffer {
-    if (this.#quicklist !== undefined) return this.#quicklist.read(index);
+    if (this.#quicklist !== undefined) return this.#quicklist.reader.read(index);
     const { bytes, start, end, count } = this.#block;
     return readElement(bytes, seekElement(bytes, start, end, count, index));
   }
@@ -124,26 +140,58 @@ export class List implements Collection, RowLog {
     const elements: Buffer[] = [];
     if (length <= 0) return elements;
     const { budget } = this.data.owner;
-    this.visit(index, isBackwards, (bytes, start) => {
+    this.#refuseIfTooLong(index, length, isBackwards);
+    const onElement: OnElement = (bytes, start) => {
       const element = readElement(bytes, start);
       budget.write(element.length);
       elements.push(element);
       return elements.length < length;
-    });
+    };
+    this.visit(index, isBackwards, onElement, length);
     return elements;
   }
 
   /**
-   * Calls back with elements as they lie in memory, from `index` on to the last or to the first.
+   * Fails as copying these elements would fail. That would happen only after a gigabyte of them had
+   * been read, into more memory than the server may have.
    */
-  visit(index: number, isBackwards: boolean, onElement: OnElement): void {
+  #refuseIfTooLong(index: number, length: number, isBackwards: boolean): void {
+    const { budget } = this.data.owner;
+    if (this.#quicklist === undefined || this.#byteLength() <= budget.left.bytes) return;
+    if ((length * this.#byteLength()) / this.count < measuredBytesMin) return;
+    const { reader } = this.#quicklist;
+    const first = Math.max(0, isBackwards ? index + 1 - length : index);
+    const end = Math.min(this.count, isBackwards ? index + 1 : index + length);
+    const packedBytes = reader.bytesBefore(end) - reader.bytesBefore(first);
+    const textBytesMin = packedBytes - packingBytesMax * (end - first) - untoldBytesMax;
+    if (textBytesMin > budget.left.bytes) budget.write(textBytesMin);
+  }
+
+  /** As `visit` from one end, for a command that looks for an element. */
+  search(isBackwards: boolean, onElement: OnElement): void {
+    const first = isBackwards ? this.count - 1 : 0;
+    if (this.#byteLength() <= freeSearchBytes) return this.visit(first, isBackwards, onElement);
+    const price = new SearchPrice(this.data.owner.budget);
+    this.visit(first, isBackwards, (bytes, start, end) => {
+      price.pass(end - start);
+      return onElement(bytes, start, end);
+    });
+    price.pay();
+  }
+
+  /**
+   * Calls back with elements as they lie in memory, from `index` on to the last or to the first.
+   * `length`: how many the caller is going to take, if it knows.
+   */
+  visit(index: number, isBackwards: boolean, onElement: OnElement, length?: number): void {
     let visited = 0;
     const onEach: OnElement = (bytes, start, end) => {
       visited++;
       return onElement(bytes, start, end);
     };
     const walk = isBackwards ? walkBackwards : walkForwards;
-    this.#walkBlocks(index, isBackwards, (bytes, start, end) => walk(bytes, start, end, onEach));
+    const onBlock: OnElements = (bytes, start, end) => walk(bytes, start, end, onEach);
+    this.#walkBlocks(index, isBackwards, onBlock, length);
     this.data.owner.budget.visit(visited);
   }
 
@@ -153,18 +201,20 @@ export class List implements Collection, RowLog {
    */
   addRange(texts: Texts, index: number, length: number, isBackwards: boolean): void {
     if (length <= 0) return;
+    this.#refuseIfTooLong(index, length, isBackwards);
     let left = length;
-    this.#walkBlocks(index, isBackwards, (bytes, start, end) => {
+    const onBlock: OnElements = (bytes, start, end) => {
       left -= addTexts(texts, bytes, start, end, left, isBackwards);
       return left > 0;
-    });
+    };
+    this.#walkBlocks(index, isBackwards, onBlock, length);
     this.data.owner.budget.visit(length);
   }
 
-  #walkBlocks(index: number, isBackwards: boolean, onElements: OnElements): void {
-    if (this.#quicklist !== undefined) this.#quicklist.walkBlocks(index, isBackwards, onElements);
-    else if (index >= 0 && index < this.count)
-      walkFrom(this.#block, index, isBackwards, onElements);
+  #walkBlocks(index: number, isBackwards: boolean, onBlock: OnElements, length?: number): void {
+    const reader = this.#quicklist?.reader;
+    if (reader !== undefined) reader.walkBlocks(index, isBackwards, onBlock, length);
+    else if (index >= 0 && index < this.count) walkFrom(this.#block, index, isBackwards, onBlock);
   }
 
   // ---------------------------------------------------------------------------- changes
@@ -237,13 +287,15 @@ export class List implements Collection, RowLog {
   removeEqual(value: Uint8Array, limit: number, isBackwards: boolean): number {
     const { count } = this;
     const { budget } = this.data.owner;
-    let passed = this.#quicklist?.removeEqual(value, limit, isBackwards);
+    const price = new SearchPrice(budget);
+    let passed = this.#quicklist?.removeEqual(value, limit, isBackwards, price);
     if (passed === undefined) {
       const changed = withoutEqual(this.#block, packElement(value), limit, isBackwards);
       passed = changed === undefined ? count : passedCount(this.#block, changed, isBackwards);
       if (changed !== undefined) this.#replace(changed);
     }
     this.#shrink();
+    price.pay();
     const removed = count - this.count;
     if (removed < limit) budget.visit(count);
     else budget.spend(budget.prices.passedListElement * passed);
@@ -277,16 +329,7 @@ export class List implements Collection, RowLog {
   // --------------------------------------------------------------------------- as every collection
 
   walk(from: number, onElement: (element: Element) => boolean): void {
-    const onItem = (position: number, item: Buffer): boolean =>
-      position < from || onElement(makeElement(position, item));
-    const blocks = this.#quicklist?.blocks(from) ?? [this.#block];
-    for (const { bytes, start, end, position } of blocks) {
-      let at = position;
-      const isGoingOn = walkForwards(bytes, start, end, (_, elementAt) =>
-        onItem(at++, readElement(bytes, elementAt)),
-      );
-      if (!isGoingOn) return;
-    }
+    walkElements(this.#quicklist?.reader.blocks(from) ?? [this.#block], from, onElement);
   }
 
   measure(): Size {
@@ -311,6 +354,31 @@ export class List implements Collection, RowLog {
       // Reserves the same amount of free space for elements that will follow.
       this.#keep([data.bytes.subarray(start, end), packElement(name)], next, end - start);
     }
+  }
+
+  loadCold(range: ColdRange): void {
+    this.#makeLong().loadCold(range);
+  }
+
+  rangeInMemory(from: number): readonly [from: number, last: number] {
+    return this.#quicklist?.reader.rangeInMemory(from) ?? [from, Infinity];
+  }
+
+  excerpts(beginningCount: number, place: number): readonly [Excerpt, Excerpt] | undefined {
+    const list = this.#quicklist;
+    if (list === undefined || list.byteLength <= excerptBytes) return undefined;
+    if (!this.data.owner.budget.features.coldLists) return undefined;
+    const count = Math.ceil((list.length * excerptBytes) / list.byteLength);
+    const first = count * Math.floor(place * Math.ceil(list.length / count));
+    return [new Excerpt(list, 0, beginningCount), new Excerpt(list, first, count)];
+  }
+
+  measureFrom(from: number): Pick<Size, 'count' | 'byteLength'> {
+    return this.#quicklist?.reader.measureFrom(from) ?? this.measure();
+  }
+
+  patch(removed: readonly NumberRange[], elements: readonly Element[]): void {
+    this.#makeLong().patch(removed, elements);
   }
 
   // ---------------------------------------------------------------------------- rows
@@ -373,7 +441,8 @@ export class List implements Collection, RowLog {
   #makeLong(): Quicklist {
     if (this.#quicklist !== undefined) return this.#quicklist;
     const { data } = this;
-    const quicklist = new Quicklist(data.owner.undo);
+    const { owner, typeCode, number: collection } = data;
+    const quicklist = new Quicklist({ owner, typeCode, collection });
     quicklist.rows = this;
     quicklist.take(this.#block);
     this.#block = emptyBlock;

@@ -11,47 +11,65 @@
 // there. So a push or a pop changes one row, and a change in the middle those of half a node at
 // most.
 //
+// Memory. Nodes that live.db has can leave memory, as segments (`list-eviction.ts`). A push reads
+// none of them. Whatever changes an element first makes its node hot.
+//
 // Undo. A block is overwritten only where no element is. An element that a pop has taken out is
 // still there, and comes back with its node; a push of the same command saves what it overwrites.
 
 import { Buffer } from 'node:buffer';
+import type { ColdRange, Element, NumberRange } from '../../base/element.js';
+import type { SegmentHome } from '../../keyspace/containers/segment-cache.js';
 import {
   type ChangedBlock,
   type ElementBlock,
   endOf,
   keepsLeading,
   leave,
-  type OnElements,
+  passedBytes,
   passedCount,
   type RowLog,
   splice,
   tellRows,
-  walkFrom,
   withoutEqual,
 } from '../../memory/element-block.js';
-import { fitsOneLoad, type Large } from '../../memory/large-values.js';
-import { ListNodes, type SavedBytes } from '../../memory/list-nodes.js';
+import { type Eviction, fitsOneLoad, type Large } from '../../memory/large-values.js';
 import {
   elementByteLength,
   elementEnd,
   packElement,
-  readElement,
   seekElement,
   writeElement,
 } from '../../memory/listpack.js';
 import { ListNode } from '../../memory/node-sequence.js';
 import type { Undo, UndoStep } from '../../memory/undo.js';
-import { freeBefore, freeBehind, gap, gapMin, makeSpace, spread } from './node-positions.js';
+import { ListEviction } from './list-eviction.js';
+import { isCold, ListNodes, type NodesCopy, type SavedBytes } from './list-nodes.js';
+import { patchNodes } from './list-patch.js';
+import { ListReader } from './list-reader.js';
+import { extentOfRange, findInPage, nodeBytesMax } from './list-segment.js';
+import {
+  freeBefore,
+  freeBehind,
+  gap,
+  gapMin,
+  makeSpace,
+  spread,
+  thawAll,
+} from './node-positions.js';
+import type { SearchPrice } from './search-price.js';
 
-/** Longer elements have a node of their own. */
-const nodeBytesMax = 2048;
+/** The positions of a queue move on until it is empty. Beyond this, all its rows are rewritten. */
 const positionMax = 2 ** 52;
 /** A node that is filled no more is made shorter when this share of it is free. */
 const spareShare = 1 / 16;
 
 export class Quicklist implements Large {
+  readonly reader: ListReader;
   readonly #undo: Undo;
   readonly #nodes: ListNodes;
+  /** Undefined until it is first asked to evict. */
+  #eviction: ListEviction | undefined;
   /** The running command has taken out elements that an undo may want. */
   #hasDropped = false;
   /** Made once, because every pop needs it. */
@@ -66,19 +84,33 @@ export class Quicklist implements Large {
   /** The log of the caller that changes the list. It is set before each change. */
   rows: RowLog = noRows;
 
-  /** With the elements of another list, or empty. */
-  constructor(undo: Undo, source?: Quicklist) {
-    this.#undo = undo;
-    this.#nodes = new ListNodes(undo, source === undefined ? undefined : source.#nodes);
+  /** With elements of another list, or empty. */
+  constructor(home: SegmentHome, copy?: NodesCopy) {
+    this.#undo = home.owner.undo;
+    this.#nodes = new ListNodes(home, copy);
+    this.reader = new ListReader(this.#nodes);
+    if (this.#nodes.segmentCount > 0) this.#eviction = new ListEviction(this.#nodes);
   }
 
   get usedBytes(): number {
     return this.#nodes.usedBytes;
   }
 
+  get leavesInParts(): boolean {
+    return this.#nodes.segmentCount > 0 || !fitsOneLoad(this.usedBytes, this.length);
+  }
+
   get leavableBytes(): number {
-    const { usedBytes } = this;
-    return fitsOneLoad(usedBytes, this.length) ? usedBytes : 0;
+    return this.#nodes.hotBytes;
+  }
+
+  get coldBytes(): number {
+    return this.#nodes.segments?.cache.coldBytes ?? 0;
+  }
+
+  evict(eviction: Eviction): boolean {
+    this.#eviction ??= new ListEviction(this.#nodes);
+    return this.#eviction.evict(eviction);
   }
 
   get length(): number {
@@ -91,17 +123,6 @@ export class Quicklist implements Large {
   }
 
   // ---------------------------------------------------------------------------- as a whole
-
-  /**
-   * Blocks with all elements from a position on; the first may have some before it. Nothing may
-   * change.
-   */
-  *blocks(from = Number.NEGATIVE_INFINITY): IterableIterator<ElementBlock> {
-    const nodes = this.#nodes;
-    for (let number = nodes.findPosition(from); number < nodes.length; number++) {
-      yield this.#nodes.locate(nodes.at(number));
-    }
-  }
 
   /** Adds elements that have their positions already, without reporting a change. */
   take(block: ElementBlock): void {
@@ -126,7 +147,7 @@ export class Quicklist implements Large {
     const { rows } = this;
     this.rows = noRows;
     const last = this.#nodes.length - 1;
-    const isNext = last >= 0 && endOf(this.#nodes.at(last)) === position;
+    const isNext = last >= 0 && this.#nodes.endOf(this.#nodes.at(last)) === position;
     if (!isNext || this.#fillLast([element], 0) === 0) {
       if (last >= 0) this.#trim(last);
       this.#addEmpty(last + 1, position, element, false);
@@ -135,36 +156,52 @@ export class Quicklist implements Large {
     this.rows = rows;
   }
 
+  /** As `load`, for a segment. */
+  loadCold(range: ColdRange): void {
+    const nodes = this.#nodes;
+    if (nodes.length > 0) this.#trim(nodes.length - 1);
+    nodes.putSegment(nodes.length, nodes.length, extentOfRange(range));
+    this.#eviction ??= new ListEviction(nodes);
+  }
+
+  /** As in `Collection`. */
+  patch(removed: readonly NumberRange[], elements: readonly Element[]): void {
+    patchNodes(this.#nodes, this.rows, removed, elements);
+  }
+
   /** As cheap for millions of elements as for thousands. */
   copy(): Quicklist {
-    return new Quicklist(this.#undo, this);
+    return this.#copy(0, this.#nodes.length, undefined);
   }
 
-  // ---------------------------------------------------------------------------- reads
-
-  /** A copy. The element must be there. */
-  read(index: number): Buffer {
-    const { number, before } = this.#nodes.findElement(index);
-    const { bytes, start, end, count } = this.#nodes.locate(this.#nodes.at(number));
-    return readElement(bytes, seekElement(bytes, start, end, count, index - before));
+  copyAs(collection: number): Quicklist {
+    return this.#copy(0, this.#nodes.length, collection);
   }
 
-  /** From an element on, to the last or to the first: each call has those of one node. */
-  walkBlocks(index: number, isBackwards: boolean, onElements: OnElements): void {
-    if (index < 0 || index >= this.length) return;
+  /**
+   * As `copy`, of the nodes that have the elements from one index up to another. `before`: how many
+   * elements are before those nodes.
+   */
+  copyAround(first: number, end: number): { readonly copy: Quicklist; readonly before: number } {
+    const { number, before } = this.#nodes.findElement(first);
+    const last = this.#nodes.findElement(end - 1).number;
+    return { copy: this.#copy(number, last + 1, undefined), before };
+  }
+
+  #copy(from: number, to: number, collection: number | undefined): Quicklist {
+    const source = this.#nodes;
+    return new Quicklist(source.home, { source, from, to, collection });
+  }
+
+  /** The element with this index, in a hot node. */
+  #findHot(index: number): { number: number; before: number } {
     const nodes = this.#nodes;
-    const { number, before } = nodes.findElement(index);
-    let isGoingOn = walkFrom(
-      nodes.locate(nodes.at(number)),
-      index - before,
-      isBackwards,
-      onElements,
-    );
-    const step = isBackwards ? -1 : 1;
-    for (let next = number + step; isGoingOn && next >= 0 && next < nodes.length; next += step) {
-      const { bytes, start, end } = nodes.locate(nodes.at(next));
-      isGoingOn = onElements(bytes, start, end);
-    }
+    const found = nodes.findElement(index);
+    if (nodes.segmentCount === 0) return found;
+    const node = nodes.at(found.number);
+    if (!isCold(node)) return found;
+    const { blockAt, offset } = findInPage(nodes.pageOf(node).blocks, index - found.before);
+    return { number: nodes.thaw(found.number, blockAt, false), before: index - offset };
   }
 
   // ---------------------------------------------------------------------------- ends
@@ -180,6 +217,12 @@ export class Quicklist implements Large {
   /** Takes out so many elements, which must be there. */
   drop(count: number, isLeft: boolean): void {
     if (count === 0) return;
+    const { byteLength } = this;
+    this.#drop(count, isLeft);
+    this.#eviction?.onDropped(byteLength - this.byteLength, isLeft);
+  }
+
+  #drop(count: number, isLeft: boolean): void {
     if (count === this.length) return this.#remove(0, this.#nodes.length);
     // The node with the first element behind the border between what goes and what stays.
     const border = isLeft ? count : this.length - count;
@@ -198,6 +241,7 @@ export class Quicklist implements Large {
     const number = this.#nodes.length - 1;
     if (number < 0) return first;
     const node = this.#nodes.at(number);
+    if (isCold(node)) return first;
     const { bytes, base } = this.#nodes.locateToWrite(node);
     const overwritten = this.#saved(node, node.end, node.capacity);
     let { end } = node;
@@ -218,6 +262,7 @@ export class Quicklist implements Large {
   #fillFirst(values: readonly Uint8Array[], first: number): number {
     if (this.#nodes.length === 0) return first;
     const node = this.#nodes.at(0);
+    if (isCold(node)) return first;
     const { bytes, base } = this.#nodes.locateToWrite(node);
     const overwritten = this.#saved(node, 0, node.start);
     let { start } = node;
@@ -253,9 +298,11 @@ export class Quicklist implements Large {
       const at = isLeft ? 0 : nodes.length - 1;
       this.#trim(at);
       const node = nodes.at(at);
-      position = isLeft ? node.position - gap : node.position + node.count + gap;
+      // Narrow gaps make the rest of the positions last for trillions of pushes.
+      const space = Math.abs(node.position) > positionMax / 2 ? gapMin : gap;
+      position = isLeft ? node.position - space : nodes.endOf(node) + space;
       if (Math.abs(position) > positionMax) {
-        spread(nodes, this.rows, 0, nodes.length);
+        spread(nodes, this.rows, 0, thawAll(nodes, 0, nodes.length));
         return this.#addNode(value, isLeft);
       }
     }
@@ -271,6 +318,7 @@ export class Quicklist implements Large {
   }
 
   #dropInNode(number: number, node: ListNode, count: number, isLeft: boolean): void {
+    if (isCold(node)) return this.rows.remove(...this.#nodes.dropInSegment(number, count, isLeft));
     const { bytes, base, start, end } = this.#nodes.locate(node);
     const at = seekElement(bytes, start, end, node.count, isLeft ? count : node.count - count);
     const left = node.count - count;
@@ -292,22 +340,22 @@ export class Quicklist implements Large {
 
   /** The element must be there. */
   set(index: number, value: Uint8Array): void {
-    const { number, before } = this.#nodes.findElement(index);
+    const { number, before } = this.#findHot(index);
     const { count } = this.#nodes.at(number);
     const offset = index - before;
     if (count === 1 || this.#hasSpace(number, value)) return this.#splice(number, offset, 1, value);
-    this.#split(number, Math.max(1, offset));
+    this.#nodes.split(number, Math.max(1, offset));
     this.set(index, value);
   }
 
   /** Before the element that has this index now, or at the end. */
   insert(index: number, value: Uint8Array): void {
     if (index === 0 || index === this.length) return this.push([value], index === 0);
-    const { number, before } = this.#nodes.findElement(index);
+    const { number, before } = this.#findHot(index);
     const offset = index - before;
     if (this.#hasSpace(number, value)) return this.#splice(number, offset, 0, value);
     if (offset > 0) {
-      this.#split(number, offset);
+      this.#nodes.split(number, offset);
       return this.insert(index, value);
     }
     if (!this.#hasSpace(number - 1, value)) return this.#insertBetween(number, value);
@@ -317,17 +365,26 @@ export class Quicklist implements Large {
   /**
    * Takes out up to `limit` elements that are equal to this one. Returns how many it has passed.
    */
-  removeEqual(value: Uint8Array, limit: number, isBackwards: boolean): number {
+  removeEqual(value: Uint8Array, limit: number, isBackwards: boolean, price: SearchPrice): number {
     const nodes = this.#nodes;
     const sought = packElement(value);
     let rest = limit;
     let passed = 0;
     let number = isBackwards ? nodes.length - 1 : 0;
     while (rest > 0 && number >= 0 && number < nodes.length) {
+      if (isCold(nodes.at(number))) number = this.#thawEqual(number, sought, isBackwards);
       const node = nodes.at(number);
-      const changed = withoutEqual(nodes.locate(node), sought, rest, isBackwards);
-      rest -= node.count - (changed ?? node).count;
-      passed += rest > 0 ? node.count : passedCount(node, changed!, isBackwards);
+      const block = isCold(node) ? undefined : nodes.locate(node);
+      const changed = block && withoutEqual(block, sought, rest, isBackwards);
+      const removed = node.count - (changed ?? node).count;
+      rest -= removed;
+      if (rest > 0 || block === undefined || changed === undefined) {
+        passed += node.count;
+        price.pass(node.end - node.start, removed);
+      } else {
+        passed += passedCount(node, changed, isBackwards);
+        price.pass(passedBytes(block, changed, isBackwards), removed);
+      }
       if (changed !== undefined) this.#replace(number, changed);
       // Without the node, the next one has its number.
       if (isBackwards) number--;
@@ -336,40 +393,39 @@ export class Quicklist implements Large {
     return passed;
   }
 
+  /**
+   * Makes the nearest block of a cold node hot that has this element, if one has. Returns the node
+   * with which the search goes on, which is hot or lacks the element.
+   */
+  #thawEqual(number: number, sought: Buffer, isBackwards: boolean): number {
+    const nodes = this.#nodes;
+    const { blocks } = nodes.pageOf(nodes.at(number));
+    const hasIt = (block: ElementBlock) => withoutEqual(block, sought, 1, false) !== undefined;
+    const blockAt = isBackwards ? blocks.findLastIndex(hasIt) : blocks.findIndex(hasIt);
+    if (blockAt < 0) return number;
+    const behind = nodes.length - number;
+    nodes.thaw(number, blockAt, isBackwards);
+    return isBackwards ? nodes.length - behind : number;
+  }
+
   /** In a node, `value` takes the place of so many elements. */
   #splice(number: number, offset: number, removedCount: number, value: Uint8Array): void {
     const block = this.#nodes.locate(this.#nodes.at(number));
     this.#replace(number, splice(block, offset, removedCount, [value]));
   }
 
-  /** No element changes, nor its position. */
-  #split(number: number, offset: number): void {
-    const node = this.#nodes.at(number);
-    const { bytes, start, end } = this.#nodes.locate(node);
-    const at = seekElement(bytes, start, end, node.count, offset);
-    const first = this.#nodes.make([bytes.subarray(start, at)]);
-    const second = this.#nodes.make([bytes.subarray(at, end)]);
-    this.#nodes.change(number, node, { ...first, count: offset });
-    const position = node.position + offset;
-    const count = node.count - offset;
-    this.#nodes.insert(number + 1, second, { position, count });
-  }
-
   #insertBetween(number: number, value: Uint8Array): void {
-    const before = endOf(this.#nodes.at(number - 1));
+    const before = this.#nodes.endOf(this.#nodes.at(number - 1));
     const free = this.#nodes.at(number).position - before;
-    if (free < gapMin) {
-      makeSpace(this.#nodes, this.rows, number);
-      return this.#insertBetween(number, value);
-    }
+    if (free < gapMin) return this.#insertBetween(makeSpace(this.#nodes, this.rows, number), value);
     const position = before + Math.floor(free / 2);
     this.#nodes.insert(number, this.#nodes.make([packElement(value)]), { position, count: 1 });
     this.rows.put(position, value);
   }
 
   #hasSpace(number: number, value: Uint8Array): boolean {
-    const { start, end } = this.#nodes.at(number);
-    return end - start + elementByteLength(value) <= nodeBytesMax;
+    const node = this.#nodes.at(number);
+    return !isCold(node) && node.end - node.start + elementByteLength(value) <= nodeBytesMax;
   }
 
   // ---------------------------------------------------------------------------- nodes
@@ -383,8 +439,7 @@ export class Quicklist implements Large {
     if (
       more > (isLeadingKept ? freeBehind(this.#nodes, number) : freeBefore(this.#nodes, number))
     ) {
-      makeSpace(this.#nodes, this.rows, number);
-      return this.#replace(number, changed);
+      return this.#replace(makeSpace(this.#nodes, this.rows, number), changed);
     }
     const position = isLeadingKept ? node.position : node.position - more;
     const next = { ...this.#nodes.make(changed.pieces), count, position };
@@ -395,6 +450,7 @@ export class Quicklist implements Large {
   /** A node that gets no more pushes keeps only the space that it needs. */
   #trim(number: number): void {
     const node = this.#nodes.at(number);
+    if (isCold(node)) return;
     const { bytes, start, end } = this.#nodes.locate(node);
     if (end - start >= node.capacity * (1 - spareShare)) return;
     this.#nodes.change(number, node, this.#nodes.make([bytes.subarray(start, end)]));
@@ -403,7 +459,7 @@ export class Quicklist implements Large {
   /** Nodes from one number up to another. Between them there are no rows. */
   #remove(from: number, to: number): void {
     if (from === to) return;
-    this.rows.remove(this.#nodes.at(from).position, endOf(this.#nodes.at(to - 1)));
+    this.rows.remove(this.#nodes.at(from).position, this.#nodes.endOf(this.#nodes.at(to - 1)));
     this.#nodes.remove(from, to);
   }
 }

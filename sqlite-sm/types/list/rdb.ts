@@ -1,7 +1,7 @@
 // Lists in RDB files and in payloads of DUMP.
 
 import type { Buffer } from 'node:buffer';
-import { readElement } from '../../memory/listpack.js';
+import { type OnElement, readElement } from '../../memory/listpack.js';
 import { firstVersions } from '../../rdb/file-parts.js';
 import { MalformedRdbError } from '../../rdb/rdb-errors.js';
 import { PlainTexts, type Texts } from '../../rdb/texts.js';
@@ -60,10 +60,11 @@ function append(list: List, texts: Texts): void {
 export function dumpList(writer: RdbWriter, list: List): number {
   writer.byte(valueTypes.list);
   writer.unsigned(list.count);
-  list.visit(0, false, (bytes, start) => {
+  const onElement: OnElement = (bytes, start) => {
     writer.string(readElement(bytes, start));
     return true;
-  });
+  };
+  list.visit(0, false, onElement, list.count);
   return firstVersions.keys;
 }
 

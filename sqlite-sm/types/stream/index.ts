@@ -39,6 +39,7 @@ export const streamDefinition: CollectionDefinition<Stream> = {
   ],
   applyVersionOf: (elements) =>
     elements.some(isNewerElement) ? featureVersions.redis88Streams : featureVersions.streams,
+  patchVersion: featureVersions.coldStorage,
   rdbTypes: streamRdbTypes,
   load: loadStream,
   dump: dumpStream,

@@ -2,8 +2,9 @@
 //
 //   … cold │ evicted again │ kept │ last range │ prefetched │ cold …
 
-import type { SegmentCache } from './segment-cache.js';
+import type { SegmentCache } from '../../keyspace/containers/segment-cache.js';
 import type { SegmentList } from './segment-list.js';
+import type { Segment } from './stream-segment.js';
 
 /** How many segments are fetched in advance, at least and at most. */
 const aheadMin = 16;
@@ -14,7 +15,7 @@ const keptBehind = 2;
 /** A command has read the entries from one rank up to another, which is excluded. */
 export function onRangeRead(
   list: SegmentList,
-  cache: SegmentCache,
+  cache: SegmentCache<Segment>,
   first: number,
   end: number,
 ): void {

@@ -1,8 +1,8 @@
 // The segments of a long stream in their order, and the changes of its entries with their undo.
 
+import { type SegmentCache, segmentLimits } from '../../keyspace/containers/segment-cache.js';
 import type { Undo, UndoStep } from '../../memory/undo.js';
 import { PrefixSums, withInserted } from './prefix-sums.js';
-import { type SegmentCache, segmentLimits } from './segment-cache.js';
 import { entryOverheadBytes, StreamPage } from './stream-page.js';
 import { Segment } from './stream-segment.js';
 
@@ -16,10 +16,10 @@ export class SegmentList {
   segments: Segment[] = [];
   readonly #counts = new PrefixSums();
   readonly #bytes = new PrefixSums();
-  readonly #cache: SegmentCache;
+  readonly #cache: SegmentCache<Segment>;
   readonly #undo: Undo;
 
-  constructor(cache: SegmentCache) {
+  constructor(cache: SegmentCache<Segment>) {
     this.#cache = cache;
     this.#undo = cache.home.owner.undo;
   }

@@ -11,13 +11,14 @@ import {
   packedBytesMax,
   packedCountMax,
 } from '../../keyspace/containers/packed-elements.js';
+import { SegmentCache } from '../../keyspace/containers/segment-cache.js';
 import type { Eviction } from '../../memory/large-values.js';
 import type { NameHash } from '../../memory/name-hash.js';
 import type { Undo } from '../../memory/undo.js';
 import type { PageCursor } from './page-cursor.js';
-import { SegmentCache } from './segment-cache.js';
 import type { StreamId } from './stream-ids.js';
 import { StreamPages } from './stream-pages.js';
+import type { Segment } from './stream-segment.js';
 import { entriesPart } from './stream-segment.js';
 
 /** Ids begin with a letter from here on, and other names with capital ones. */
@@ -35,7 +36,7 @@ export class StreamElements extends IndexedElements {
   #entry: PageCursor | undefined;
 
   static create({ owner, typeCode, number }: CollectionData, layout: PackedLayout): StreamElements {
-    const cache = new SegmentCache({ owner, typeCode, collection: number });
+    const cache = new SegmentCache<Segment>({ owner, typeCode, collection: number });
     return new StreamElements([owner.hash, owner.undo, layout], new StreamPages(cache));
   }
 
@@ -61,6 +62,10 @@ export class StreamElements extends IndexedElements {
 
   override get usedBytes(): number {
     return this.entries.usedBytes + super.usedBytes;
+  }
+
+  get leavesInParts(): boolean {
+    return true;
   }
 
   override get leavableBytes(): number {

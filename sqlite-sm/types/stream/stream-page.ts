@@ -11,8 +11,6 @@ import { Buffer } from 'node:buffer';
 import { uint32At } from '../../../resp/internal.js';
 import { compareName, putBytes } from '../../base/bytes.js';
 
-/** What a slot can address. A longer page has a single record. */
-export const pageBytesMax = 64 * 1024;
 /** A read of the page's rows also passes those of the pending entries between them. */
 const numbersMax = 2 ** 16;
 const headBytes = 9;

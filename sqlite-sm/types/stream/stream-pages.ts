@@ -12,10 +12,10 @@ import { Buffer } from 'node:buffer';
 import type { ColdData } from '../../base/cold-data.js';
 import type { ColdRange } from '../../base/cold-range.js';
 import { lowerBound } from '../../base/lower-bound.js';
+import { type SegmentCache, segmentLimits } from '../../keyspace/containers/segment-cache.js';
 import type { Eviction } from '../../memory/large-values.js';
 import { PageCursor } from './page-cursor.js';
 import { onRangeRead } from './scans.js';
-import { type SegmentCache, segmentLimits } from './segment-cache.js';
 import { SegmentList } from './segment-list.js';
 import { StoredSummaries } from './stored-summaries.js';
 import type { StreamId } from './stream-ids.js';
@@ -33,11 +33,11 @@ const lastPageShare = 1 / 8;
 const reused = new ReusedBuffer();
 
 export class StreamPages {
-  readonly #cache: SegmentCache;
+  readonly #cache: SegmentCache<Segment>;
   readonly #list: SegmentList;
   #summaries: StoredSummaries | undefined;
 
-  constructor(cache: SegmentCache) {
+  constructor(cache: SegmentCache<Segment>) {
     this.#cache = cache;
     this.#list = new SegmentList(cache);
   }
@@ -283,7 +283,10 @@ export class StreamPages {
     const context = { eviction, nextOther };
     if (eviction.storesSummaries) this.#summaries ??= new StoredSummaries();
     this.#summaries?.catchUp(context, segments);
-    return this.#cache.evict(eviction.savedWriteBack, this.#shortLast, (segment) => {
+    const shortLast = this.#shortLast;
+    const isKept = (segment: Segment): boolean => segment === shortLast;
+    return this.#cache.evict(eviction.savedWriteBack, isKept, (segment) => {
+      segment.deletedNumbers = undefined;
       const previous = segments[this.#findNumber(segment.firstNumber) - 1];
       this.#summaries?.onEvict(context, segment, previous);
     });

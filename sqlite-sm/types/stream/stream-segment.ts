@@ -7,6 +7,7 @@ import { Buffer } from 'node:buffer';
 import { viewOf } from '../../../resp/internal.js';
 import { type ColdRange, checksumOf } from '../../base/cold-range.js';
 import { makeElement } from '../../base/element.js';
+import type { CachedSegment } from '../../keyspace/containers/segment-cache.js';
 import { unpackElements } from '../../storage/disk/element-pack.js';
 import type { StreamId } from './stream-ids.js';
 import { entryOverheadBytes, StreamPage } from './stream-page.js';
@@ -22,7 +23,7 @@ export interface PageSummary {
   readonly checksum: number;
 }
 
-export class Segment {
+export class Segment implements CachedSegment {
   count = 0;
   /** The size of the names and values. */
   byteLength = 0;
@@ -120,6 +121,15 @@ export class Segment {
     slice.lastNumber = page.numberOf(end - 1);
     slice.summary = summarize(page, first, end);
     return slice;
+  }
+
+  isPageNeededBy(commandNumber: number): boolean {
+    return this.changingCommand === commandNumber && this.undoNeedsPage;
+  }
+
+  beforeEviction(): void {
+    this.summary ??= summarize(this.page!);
+    this.evictionCount++;
   }
 
   /** The page, to be changed. */

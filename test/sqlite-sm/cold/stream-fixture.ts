@@ -2,7 +2,7 @@
 
 import { ColdMiss } from '../../../sqlite-sm/base/cold-data.js';
 import { needsNewerStamp, SlicedRead, type SqliteStateMachine } from '../../../sqlite-sm/index.js';
-import { segmentLimits } from '../../../sqlite-sm/types/stream/segment-cache.js';
+import { segmentLimits } from '../../../sqlite-sm/keyspace/containers/segment-cache.js';
 import {
   removeDirectories,
   type SeededRandom,
@@ -79,7 +79,7 @@ const rare = [
   'PEXPIRE $key 100000000',
   'PERSIST $key',
 ];
-const runsAll = `local replies = {}
+export const runsAll = `local replies = {}
   for at, args in ipairs(cjson.decode(ARGV[1])) do replies[at] = redis.pcall(unpack(args)) end
   if ARGV[2] == '0' then error('undone') end
   return replies`;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { Budget, recordLimits } from '../../../sqlite-sm/base/budget.js';
 import { raiseVersionArgs } from '../../../sqlite-sm/index.js';
-import { segmentLimits } from '../../../sqlite-sm/types/stream/segment-cache.js';
+import { segmentLimits } from '../../../sqlite-sm/keyspace/containers/segment-cache.js';
 import { MachineHarness } from '../machine-fixture.js';
 import { ColdMachine } from './fetch-fixture.js';
 import { useShortSegments } from './stream-fixture.js';

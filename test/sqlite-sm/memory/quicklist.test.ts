@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { Budget } from '../../../sqlite-sm/base/budget.js';
+import { noColdData } from '../../../sqlite-sm/base/cold-data.js';
 import type { RowLog } from '../../../sqlite-sm/memory/element-block.js';
 import {
   type OnElement,
@@ -7,14 +9,18 @@ import {
   walkForwards,
 } from '../../../sqlite-sm/memory/listpack.js';
 import { Undo } from '../../../sqlite-sm/memory/undo.js';
+import { ElementLog } from '../../../sqlite-sm/storage/element-log.js';
 import { Quicklist } from '../../../sqlite-sm/types/list/quicklist.js';
+import { SearchPrice } from '../../../sqlite-sm/types/list/search-price.js';
 import { SeededRandom } from '../machine-fixture.js';
 import { randomElement } from './random-element.js';
+
+const noPrice = () => new SearchPrice(new Budget());
 
 /** As `walkBlocks`, one by one. */
 function walk(list: Quicklist, index: number, isBackwards: boolean, onElement: OnElement): void {
   const walkBlock = isBackwards ? walkBackwards : walkForwards;
-  list.walkBlocks(index, isBackwards, (bytes, start, end) =>
+  list.reader.walkBlocks(index, isBackwards, (bytes, start, end) =>
     walkBlock(bytes, start, end, onElement),
   );
 }
@@ -22,7 +28,17 @@ function walk(list: Quicklist, index: number, isBackwards: boolean, onElement: O
 /** A list, an array that must be the same, and the rows of a file that follows. */
 class Fixture implements RowLog {
   readonly undo = new Undo();
-  readonly list = new Quicklist(this.undo);
+  readonly list = new Quicklist({
+    owner: {
+      undo: this.undo,
+      budget: new Budget(),
+      cold: noColdData,
+      elements: new ElementLog(),
+      recount() {},
+    },
+    typeCode: 3,
+    collection: 1,
+  });
   model: Buffer[] = [];
   #rows = new Map<number, Buffer>();
   /** Each returns how many rows it changes. */
@@ -110,7 +126,7 @@ function change(fixture: Fixture, random: SeededRandom, isGrowing: boolean): voi
     const equal = model.flatMap((each, at) => (each.equals(sought) ? [at] : []));
     const gone = new Set(isBackwards ? equal.slice(-limit) : equal.slice(0, limit));
     const last = isBackwards ? model.length - Math.min(...gone) : Math.max(...gone) + 1;
-    const passed = list.removeEqual(sought, limit, isBackwards);
+    const passed = list.removeEqual(sought, limit, isBackwards, noPrice());
     assert.equal(passed, gone.size < limit ? model.length : last);
     fixture.model = model.filter((_, at) => !gone.has(at));
   }
@@ -150,7 +166,13 @@ describe('Quicklist', () => {
     list.drop(10, true);
     fixture.settle();
     assert.deepEqual([list.length, copy.length], [4991, 5001]);
-    const ends = [list.read(4990), copy.read(5000), copy.read(0), copy.read(100), list.read(90)];
+    const ends = [
+      list.reader.read(4990),
+      copy.reader.read(5000),
+      copy.reader.read(0),
+      copy.reader.read(100),
+      list.reader.read(90),
+    ];
     assert.deepEqual(ends.map(String), ['new', 'other', 'element 0', 'set', 'element 100']);
   });
 
@@ -161,7 +183,7 @@ describe('Quicklist', () => {
     list.push(texts.map(Buffer.from as (text: string) => Buffer), false);
     fixture.settle();
     for (let index = 0; index < texts.length; index += 97) {
-      assert.equal(list.read(index).toString(), texts[index]);
+      assert.equal(list.reader.read(index).toString(), texts[index]);
       const found: string[] = [];
       const collect = (bytes: Buffer, start: number): boolean =>
         found.push(readElement(bytes, start).toString()) < 300;
@@ -201,7 +223,7 @@ describe('Quicklist', () => {
     );
     assert(rowsOf(() => list.set(5000, value[0]!)) <= 100);
     assert(rowsOf(() => list.insert(5000, value[0]!)) <= 300);
-    assert(rowsOf(() => list.removeEqual(value[0]!, 1, false)) <= 100);
+    assert(rowsOf(() => list.removeEqual(value[0]!, 1, false, noPrice())) <= 100);
   });
 
   it('writes few rows in all when thousands are inserted at one place', () => {

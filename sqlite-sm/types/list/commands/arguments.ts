@@ -36,6 +36,22 @@ export function parseSymmetric(argument: Buffer): number | ErrorReply {
   return number === longMin ? notSymmetric : Number(number);
 }
 
+/** Negative indexes count from the end. */
+export function fromStart(index: number, count: number): number {
+  return index < 0 ? count + index : index;
+}
+
+/** The elements between two indexes, both included, in a list with `count` elements. */
+export function rangeOf(
+  start: number,
+  stop: number,
+  count: number,
+): { readonly first: number; readonly length: number } {
+  const first = Math.max(0, fromStart(start, count));
+  const last = Math.min(count - 1, fromStart(stop, count));
+  return { first, length: Math.max(0, last - first + 1) };
+}
+
 export interface PositionOptions {
   /** From which match on; negative: from the end. */
   readonly rank: number;

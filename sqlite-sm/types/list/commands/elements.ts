@@ -35,11 +35,13 @@ import { packElement } from '../../../memory/listpack.js';
 import { type List, listType } from '../list.js';
 import {
   ends,
+  fromStart,
   moveArguments,
   notPositive,
   parseEnd,
   parsePositionOptions,
   parseSymmetric,
+  rangeOf,
 } from './arguments.js';
 
 // ---------------------------------------------------------------------------- pushes and pops
@@ -186,22 +188,6 @@ function bulksOf(
   return elements.reply('array');
 }
 
-/** Negative indexes count from the end. */
-function fromStart(index: number, count: number): number {
-  return index < 0 ? count + index : index;
-}
-
-/** The elements between two indexes, both included, in a list with `count` elements. */
-function rangeOf(
-  start: number,
-  stop: number,
-  count: number,
-): { readonly first: number; readonly length: number } {
-  const first = Math.max(0, fromStart(start, count));
-  const last = Math.min(count - 1, fromStart(stop, count));
-  return { first, length: Math.max(0, last - first + 1) };
-}
-
 /** Replies where the element is: once, or with COUNT each time. */
 function lpos(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const options = parsePositionOptions(args);
@@ -218,7 +204,7 @@ function lpos(keyspace: Keyspace, args: readonly Buffer[]): Reply {
     const first = isBackwards ? list.count - 1 : 0;
     let toSkip = Math.abs(rank) - 1;
     let index = first;
-    list.visit(first, isBackwards, (bytes, start, end) => {
+    list.search(isBackwards, (bytes, start, end) => {
       if (isElement(bytes, start, end, sought)) {
         if (toSkip > 0) toSkip--;
         else found.push(index);
@@ -263,7 +249,7 @@ function indexOf(list: List, element: Buffer): number | undefined {
   const sought = packElement(element);
   let index = 0;
   let isFound = false;
-  list.visit(0, false, (bytes, start, end) => {
+  list.search(false, (bytes, start, end) => {
     isFound = isElement(bytes, start, end, sought);
     if (!isFound) index++;
     return !isFound;

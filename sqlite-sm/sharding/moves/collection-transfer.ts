@@ -1,6 +1,6 @@
-// Sends a long stream to another group while it changes, without ever beginning again.
+// Sends a long stream or list to another group while it changes, without ever beginning again.
 //
-//   numbers  ├── sent; their changes are recorded ──┤ next ├── not sent yet ──┤ ◀─ XADD
+//   numbers  ├── sent; their changes are recorded ──┤ next ├── not sent yet ──┤ ◀─ XADD, RPUSH
 //
 // Recorded changes go before any further element. So after each of them the target has exactly the
 // present elements below `next`.
@@ -15,7 +15,7 @@ import {
 import type { Collection } from '../../keyspace/containers/collection-type.js';
 import { byteLengthOfElement, headBytes, type KeyPiece, type MovedHead } from './moved-keys.js';
 
-export class StreamTransfer implements ElementWatcher {
+export class CollectionTransfer implements ElementWatcher {
   readonly collection: number;
   /** The last piece did not have all that was left. */
   hasMore = true;
@@ -43,7 +43,7 @@ export class StreamTransfer implements ElementWatcher {
 
   onRemove(from: number, end: number): (() => void) | undefined {
     const to = Math.min(end, this.#next);
-    return from < to ? () => this.#remove(Math.max(0, from), to) : undefined;
+    return from < to ? () => this.#remove(from, to) : undefined;
   }
 
   #remove(from: number, to: number): void {
@@ -55,19 +55,20 @@ export class StreamTransfer implements ElementWatcher {
         if (number >= from && number < to) changed.delete(number);
     const last = this.#removed.at(-1);
     if (last?.[1] === from) last[1] = to;
+    else if (last?.[0] === to) last[0] = from;
     else this.#removed.push([from, to]);
   }
 
   /** Roughly, and without reading cold data. */
-  bytesLeft(stream: Collection): number {
-    const { count, byteLength } = stream.measureFrom!(this.#next);
+  bytesLeft(collection: Collection): number {
+    const { count, byteLength } = collection.measureFrom!(this.#next);
     let bytes = byteLength + headBytes * (count + this.#removed.length);
     for (const element of this.#changed.values()) bytes += byteLengthOfElement(element);
     return bytes;
   }
 
   /** It changes nothing if it throws `ColdMiss`. */
-  nextPiece(stream: Collection, head: MovedHead, bytesMax: number, itemsMax: number): KeyPiece {
+  nextPiece(collection: Collection, head: MovedHead, bytesMax: number, itemsMax: number): KeyPiece {
     const removed: NumberRange[] = this.#removed.slice(0, itemsMax);
     const elements: Element[] = [];
     let bytes = 0;
@@ -81,14 +82,14 @@ export class StreamTransfer implements ElementWatcher {
     };
     for (const element of this.#changed.values()) if (!add(element)) break;
     const changedCount = elements.length;
-    if (!isFull && walkUntilCold(stream, this.#next, add)) isFull = true;
+    if (!isFull && walkUntilCold(collection, this.#next, add)) isFull = true;
 
     this.#removed.splice(0, removed.length);
     for (const { number } of elements.slice(0, changedCount)) this.#changed.delete(number);
     if (elements.length > changedCount) this.#next = elements.at(-1)!.number + 1;
     this.hasMore = isFull;
     this.#mayBeGone ||= head.expiry !== null || removed.length > 0;
-    // A target with an older apply version can still take a stream that does not change.
+    // A target with an older apply version can still take a collection that does not change.
     if (changedCount === 0 && !this.#mayBeGone) return { kind: 'moreElements', head, elements };
     return { kind: 'patch', head, removed, elements };
   }

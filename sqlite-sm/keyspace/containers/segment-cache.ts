@@ -1,17 +1,21 @@
-// Which segments of a stream have their page in memory, and how the others get it from live.db.
+// A long stream or list leaves memory in segments: runs of elements that are read together, as one
+// page. This knows which segments have their page in memory, and gets the others from live.db.
 
 import type { Buffer } from 'node:buffer';
 import { type ColdData, type ColdReader, CopyOutdated } from '../../base/cold-data.js';
-import type { CollectionOwner } from '../../keyspace/containers/collection-data.js';
 import { damaged } from '../../storage/disk/page-file.js';
-import { pageBytesMax, type StreamPage } from './stream-page.js';
-import { type Segment, summarize } from './stream-segment.js';
+import type { CollectionOwner } from './collection-data.js';
 
-/**
- * Only tests change these. `borrowedBytes`: eviction does not run during a command, so only so much
- * of what commands have read without a fetch stays in memory.
- */
-export const segmentLimits = { pageBytes: pageBytesMax, borrowedBytes: 16 * 1024 * 1024 };
+/** Only tests change these, and only lower them. */
+export const segmentLimits = {
+  /** What the slots of a stream's page can address. A longer page has a single element. */
+  pageBytes: 64 * 1024,
+  /**
+   * Eviction does not run during a command, so only so much of what commands have read without a
+   * fetch stays in memory.
+   */
+  borrowedBytes: 16 * 1024 * 1024,
+};
 
 /** A page that one command reads twice counts less, so that a loop does not read it each time. */
 const rereadShare = 1 / 8;
@@ -20,8 +24,28 @@ const evictedAtOnce = 8;
 /** For `Budget.noteWork`, by which a long command keeps its replica alive. */
 const readSteps = 50_000;
 
-/** Where a stream has its rows. */
-export interface StreamHome {
+export interface CachedSegment {
+  page: { readonly bytes: Buffer } | undefined;
+  /** The size of a page with exactly its elements. */
+  readonly pageBytes: number;
+  readonly firstNumber: number;
+  readonly lastNumber: number;
+  /** The write-back that takes the last change. */
+  readonly writeBack: number;
+  pinCount: number;
+  isUsed: boolean;
+  /** The last command that has read it from live.db. */
+  readingCommand: number;
+  /** Undefined if the rows do not have exactly its elements. */
+  pageFrom(rows: Buffer): this['page'];
+  /** Whether the undo of the running command, which has this number, needs the page. */
+  isPageNeededBy?(commandNumber: number): boolean;
+  /** The page is about to leave memory. */
+  beforeEviction?(): void;
+}
+
+/** Where a collection has its rows. */
+export interface SegmentHome {
   readonly owner: Pick<CollectionOwner, 'undo' | 'budget' | 'cold' | 'elements' | 'recount'>;
   readonly typeCode: number;
   readonly collection: number;
@@ -39,8 +63,8 @@ interface CopySource {
   readonly older: CopySource | undefined;
 }
 
-export class SegmentCache {
-  readonly home: StreamHome;
+export class SegmentCache<Segment extends CachedSegment> {
+  readonly home: SegmentHome;
   /** The memory of the pages, and what the others would take. */
   hotBytes = 0;
   coldBytes = 0;
@@ -52,14 +76,14 @@ export class SegmentCache {
   /** Of a copy without a key: the first write-back that may delete rows which it needs. */
   #frozenAt: number | undefined;
 
-  constructor(home: StreamHome) {
+  constructor(home: SegmentHome) {
     this.home = home;
   }
 
   /** Without segments. `collection` is as in `Large.copyAs`. */
-  copy(collection: number | undefined): SegmentCache {
+  copy(collection: number | undefined): SegmentCache<Segment> {
     const { home, nextWriteBack: writeBack } = this;
-    const copy = new SegmentCache({ ...home, collection: collection ?? home.collection });
+    const copy = new SegmentCache<Segment>({ ...home, collection: collection ?? home.collection });
     const older = this.#ifUnsaved(this.#source);
     copy.#source =
       collection === undefined ? older : { collection: home.collection, writeBack, older };
@@ -95,12 +119,12 @@ export class SegmentCache {
     this.#reads?.delete(segment);
   }
 
-  /** False also if the stream no longer has it. */
+  /** False also if the collection no longer has it. */
   isHot(segment: Segment): boolean {
     return this.#hot.has(segment);
   }
 
-  setPage(segment: Segment, page: StreamPage | undefined): void {
+  setPage(segment: Segment, page: Segment['page']): void {
     this.remove(segment);
     segment.page = page;
     this.add(segment);
@@ -114,7 +138,7 @@ export class SegmentCache {
   // ---------------------------------------------------------------------------- reading
 
   /** Returns the page of a cold segment. May throw `ColdMiss`. */
-  read(segment: Segment, following: () => Iterable<ColdData>): StreamPage {
+  read(segment: Segment, following: () => Iterable<ColdData>): NonNullable<Segment['page']> {
     const { cold, budget } = this.home.owner;
     while (segment.page === undefined) {
       const data = this.coldData(segment);
@@ -168,7 +192,7 @@ export class SegmentCache {
 
   #failure({ firstNumber, lastNumber }: Segment): Error {
     if (this.nextWriteBack > (this.#frozenAt ?? Infinity)) return new CopyOutdated();
-    const rows = `rows ${firstNumber} to ${lastNumber} of stream ${this.home.collection}`;
+    const rows = `rows ${firstNumber} to ${lastNumber} of collection ${this.home.collection}`;
     return damaged(`${rows} do not match their checksum`);
   }
 
@@ -177,19 +201,18 @@ export class SegmentCache {
   /** As `Large.evict`. `onEvict` is called while the segment still has its page. */
   evict(
     savedWriteBack: number,
-    kept: Segment | undefined,
-    onEvict: (segment: Segment) => void,
+    isKept: (segment: Segment) => boolean,
+    onEvict?: (segment: Segment) => void,
   ): boolean {
     const used: Segment[] = [];
     let count = 0;
     for (const segment of this.#hot) {
-      if (segment.writeBack > savedWriteBack || segment.pinCount > 0 || segment === kept) continue;
+      if (segment.writeBack > savedWriteBack || segment.pinCount > 0 || isKept(segment)) continue;
       if (segment.isUsed) {
         used.push(segment);
         continue;
       }
-      segment.deletedNumbers = undefined;
-      onEvict(segment);
+      onEvict?.(segment);
       this.#dropPage(segment);
       if (++count === evictedAtOnce) break;
     }
@@ -202,8 +225,7 @@ export class SegmentCache {
   }
 
   #dropPage(segment: Segment): void {
-    segment.summary ??= summarize(segment.page!);
-    segment.evictionCount++;
+    segment.beforeEviction?.();
     this.setPage(segment, undefined);
   }
 
@@ -226,22 +248,21 @@ export class SegmentCache {
 
   /** Evicts a segment that was read from live.db, unless it is needed. Also during a command. */
   giveBack(segment: Segment): void {
-    const isChanging = segment.changingCommand === this.home.owner.undo.commandNumber;
-    if (!this.isHot(segment) || segment.pinCount > 0 || (isChanging && segment.undoNeedsPage))
-      return;
+    if (!this.isHot(segment) || segment.pinCount > 0) return;
+    if (segment.isPageNeededBy?.(this.home.owner.undo.commandNumber)) return;
     this.#dropPage(segment);
     this.recount();
   }
 }
 
-/** The references are weak so that a deleted stream frees its memory. */
+/** The references are weak so that a deleted collection frees its memory. */
 interface BorrowedPage {
-  readonly cache: WeakRef<SegmentCache>;
-  readonly segment: WeakRef<Segment>;
+  readonly cache: WeakRef<{ giveBack(segment: CachedSegment): void }>;
+  readonly segment: WeakRef<CachedSegment>;
   readonly byteLength: number;
 }
 
-/** All streams of a keyspace share the limit. */
+/** All collections of a keyspace share the limit. */
 const borrowedOf = new WeakMap<
   ColdReader,
   { byteLength: number; readonly pages: BorrowedPage[] }
