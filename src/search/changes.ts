@@ -27,7 +27,7 @@ import {
   type WordChange,
   withFields,
 } from '../../sqlite-sm/internal.js';
-import { unknownElsewhereReply } from '../link/index.js';
+import { needsUpgradeReply, unknownElsewhereReply } from '../link/index.js';
 import { limits } from '../options/index.js';
 import { awaitDeletion, commit, commitInAll } from './catalog-commit.js';
 import { type ClientCall, randomToken, type SearchClient, type SearchContext } from './context.js';
@@ -133,7 +133,9 @@ export function* changeCatalog(
     if (!isErrorReply(reply)) {
       return (isDeleting ? yield* awaitDeletion(context, call.db, change.id) : undefined) ?? reply;
     }
-    if (reply === unknownElsewhereReply && wish.fallback !== undefined) wish = wish.fallback;
+    // The first comes if a leader has an earlier release, and the second if only a follower has.
+    const isTooNew = reply === unknownElsewhereReply || reply.text === needsUpgradeReply.text;
+    if (isTooNew && wish.fallback !== undefined) wish = wish.fallback;
     else if (reply.text !== indexChanged.text || tries >= triesMax) return reply;
   }
 }

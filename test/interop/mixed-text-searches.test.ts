@@ -24,7 +24,11 @@ describe('During an upgrade', () => {
     return String(await client.call(...line.split(' ')).finally(() => client.close()));
   }
 
-  const succeed = (line: string) => eventually(line, async () => !/^-/.test(await ask(line)));
+  const succeed = (line: string) =>
+    eventually(line, async () => {
+      assert.doesNotMatch(await ask(line), /^-/);
+      return true;
+    });
 
   it('from 0.19.0, scores stay, and synonyms and new indexes wait for the last server', async () => {
     const program = join(releasedBuild('0.19.0'), 'src/holt.cjs');
@@ -55,6 +59,8 @@ describe('During an upgrade', () => {
     cluster = await ClusterUnderTest.start({ groupCount: 2, program });
     await succeed('HSET a t garden\nwindow');
     for (const server of cluster.servers) {
+      // In the last turn both leaders are upgraded, and only a follower is not.
+      await cluster.spreadLeaders();
       await succeed(`FT.CREATE before${server.number} SCHEMA t TEXT`);
       assert.match(await ask('FT.CREATE asked WORDRULES UNICODE SCHEMA t TEXT'), /^-/);
       assert.equal(await server.stop(), 0);
