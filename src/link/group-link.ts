@@ -552,7 +552,9 @@ export class GroupLink {
       for (const events of this.#eventsOfReply.splice(0))
         this.#options.onEvents(events, session, true);
     }
-    if (pending.tracked !== undefined) pending.tracked.isUntold = !this.#isTold;
+    // A link that opens brings replies from earlier links, even if its own ping was answered first.
+    // Their keys may have changed while no leader told this proxy.
+    if (pending.tracked !== undefined) pending.tracked.isUntold = !this.#isTold || !this.isOpen;
     // The answer to a `moment` frame begins with two indexes.
     if (pending instanceof TransactionRead && Array.isArray(reply)) reply = reply[2]!;
     this.#options.settle(pending, pending instanceof WatchRead ? seen(pending, reply) : reply);

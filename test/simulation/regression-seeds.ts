@@ -27,4 +27,14 @@ export const regressionSeeds: readonly RegressionSeed[] = [
     found: 'after READONLY, a replica that does not know yet whose a slot is finds no key of it',
     mutant: 'reads-stay-where-slots-are-not-known',
   },
+  {
+    seed: 1512,
+    changes: {
+      without: ['torn', 'ambush', 'stop', 'stall', 'fullDisk'],
+      safetyMs: 10_000,
+      refusals: true,
+    },
+    found: 'a client caches a reply that a new leader has kept, and is not told of a later change',
+    mutant: 'kept-reply-counts-as-tracked',
+  },
 ];
