@@ -1,7 +1,7 @@
 // The vote file: a replica that believed a wrong one could vote twice in a term.
 //
 // Checked: a start and `holt verify` take it or refuse it with a `RaftError`, and agree; a start
-// changes neither term nor vote, writes both copies, and has a higher incarnation each time.
+// keeps the term, the vote and a promise, writes both copies, and has a higher incarnation each time.
 
 import assert from 'node:assert/strict';
 import { crc32 } from 'node:zlib';
@@ -26,7 +26,8 @@ function make(random: Random): Buffer {
     term += pick(random, [0, 1, 7, 2 ** 40]);
     const votedFor = pick(random, [undefined, 'a'.repeat(40), 'b0'.repeat(20)]);
     const isLastCut = left === 1 && random() < 0.3;
-    voteFile.write({ term, votedFor }, () => {});
+    const promise = random() < 0.3 ? { promiseMs: 1000 } : {};
+    voteFile.write({ term, votedFor, ...promise }, () => {});
     // The power may go between the two copies.
     if (!isLastCut) disk.drain();
   }
@@ -61,11 +62,12 @@ function check(input: Buffer): Verdict {
   }
   assert(!(inspected instanceof RaftError));
   const { term, votedFor } = inspected;
-  assert.deepEqual(opened.hardState, { term, votedFor });
+  const { hardState } = opened;
+  assert.deepEqual([hardState.term, hardState.votedFor], [term, votedFor]);
   opened.closeSync();
   assert.equal(inspectVoteFile(options).soundCopies, 2);
   const again = VoteFile.open(options);
-  assert.deepEqual(again.hardState, { term, votedFor });
+  assert.deepEqual(again.hardState, hardState);
   assert(again.incarnation > opened.incarnation, 'The incarnation rises with every start');
   return 'accepted';
 }

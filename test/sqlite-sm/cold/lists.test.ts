@@ -321,13 +321,13 @@ describe('A long list at apply version 21 [slow]', () => {
     harness.run(...fillList('q', 1, 12_000, 'RPUSH', 1000));
     await pageOut(harness.machine);
     assert(options.memory.cold.total('coldBytes') > 11_000_000);
-    const file = new Sqlite(`${harness.directory}/live.db`);
-    assert.equal(file.prepare('SELECT count(*) FROM cold_ranges').pluck().get(), 0);
-    file.close();
     recordLimits.steps = 1_000_000;
     assert.equal(harness.run('LREM', 'q', '0', 'x'), 0);
     harness.raiseVersion();
     assert.match(String(harness.run('LREM', 'q', '0', 'x')), /more time or memory/);
     harness.machine.close();
+    const file = new Sqlite(`${harness.directory}/live.db`);
+    assert.equal(file.prepare('SELECT count(*) FROM cold_ranges').pluck().get(), 0);
+    file.close();
   });
 });
