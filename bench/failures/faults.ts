@@ -1,11 +1,13 @@
 // The faults of the table. Each hits the host of a leader, and lasts until the round ends.
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { HoltSetup } from './holt.js';
 import type { Host, Hosts } from './hosts.js';
+import type { Store } from './store.js';
 
 export interface Fault {
   readonly title: string;
-  readonly begin: (leader: Host, hosts: Hosts) => unknown;
+  readonly begin: (leader: Host, hosts: Hosts, store: Store) => unknown;
   readonly warmUpSeconds: number;
   /** When the rate is measured again. */
   readonly afterSeconds: number;
@@ -25,6 +27,10 @@ const sudden = { warmUpSeconds: 2, afterSeconds: 3, rounds: 5 };
 const lasting = { warmUpSeconds: 6, afterSeconds: 15, rounds: 5 };
 /** A control group limits the number of writes, which then take 20 ms each. */
 const slowWrites = { writesPerSecond: 50 };
+/** These show whether the leadership comes to rest. */
+const unsettling = { warmUpSeconds: 1, afterSeconds: 8, rounds: 3, holt: {} };
+const flapMs = 1000;
+const flaps = 6;
 
 export const faults: Readonly<Record<string, Fault>> = {
   kill: { ...kill, title: "The leader's process is killed" },
@@ -57,6 +63,38 @@ export const faults: Readonly<Record<string, Fault>> = {
     title: 'All disks take 20 ms for each write',
     begin(_, { all }) {
       for (const { disk, pid } of all) disk.slowDown(pid, slowWrites);
+    },
+  },
+  restart: {
+    ...unsettling,
+    title: 'Its process is killed, and started again at once',
+    async begin(leader, _, store) {
+      await leader.end('SIGKILL');
+      store.launch?.(leader);
+    },
+  },
+  'reset-link': {
+    ...unsettling,
+    title: 'A firewall resets its connections to one follower',
+    begin: ({ number }, { network }) => network.setResets(number, [(number % 3) + 1]),
+  },
+  'reset-links': {
+    ...unsettling,
+    title: '… to both followers',
+    begin({ number }, { network }) {
+      const others = [1, 2, 3].filter((other) => other !== number);
+      network.setResets(number, others);
+    },
+  },
+  flap: {
+    ...unsettling,
+    afterSeconds: 2,
+    title: `Its link goes down and up every second, ${flaps} times`,
+    async begin({ number }, { network }) {
+      for (let count = 0; count < 2 * flaps; count += 1) {
+        network.plug(number, count % 2 === 1);
+        await sleep(flapMs);
+      }
     },
   },
 };

@@ -13,6 +13,8 @@ export interface Client {
 export interface Store {
   /** Starts a new cluster, and resolves with the host that leads once it has settled. */
   start(hosts: readonly Host[]): Promise<Host>;
+  /** Starts the server of this host again. Only rows without a counterpart in etcd need it. */
+  launch?(host: Host): void;
   /** A client that connects to this host first. */
   connect(host: Host, hosts: readonly Host[]): Client;
   /** How many elections and handovers there have been, as this host knows it. */
