@@ -131,7 +131,10 @@ describe('The limits of search', () => {
     const value = Buffer.alloc(64 * mebibyte - 100, 'word ');
     assert.equal(await holt.call('HSET', 'doc:large', 't', value), 1);
     assert.equal(await totalOf(holt), 0);
-    assert.match(String(await ask(holt, 'FT.INFO index')), /too much .*error key,doc:large,word_rules,/);
+    assert.match(
+      String(await ask(holt, 'FT.INFO index')),
+      /too much .*error key,doc:large,word_rules,/,
+    );
   });
 
   it('refuse an aggregation with a million groups [slow]', async () => {
