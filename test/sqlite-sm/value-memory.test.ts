@@ -124,7 +124,6 @@ describe('Values beyond the memory for them', () => {
     ['HSET', 'large', 'name', 'value'],
     ['SADD', 'large', 'name'],
     ['ZADD', 'large', '1', 'name'],
-    ['RPUSH', 'large', 'name'],
   ]) {
     it(`are none where elements fill it: ${command[0]}`, async () => {
       harness.raiseVersion();
@@ -140,6 +139,18 @@ describe('Values beyond the memory for them', () => {
       assert(!budget.isExhausted);
     });
   }
+
+  it('include the elements of a list, which therefore does not fill it', async () => {
+    harness.raiseVersion();
+    for (let i = 0; i < 5000; i++) {
+      const names = Array.from({ length: 20 }, (_, at) => `${i}:${at}`.padEnd(60, '.'));
+      harness.run('RPUSH', 'large', ...names);
+      assert(!budget.isExhausted, `${budget.neededBytes} bytes are needed after ${i} commands`);
+      if (i % 100 === 0) await turn();
+    }
+    await comeToRest();
+    assert(budget.dataBytes > budget.limitBytes && !budget.isFull);
+  });
 
   it('change like all others (seed 1) [slow]', async () => {
     const random = new SeededRandom(1);
