@@ -7,10 +7,11 @@ import net from 'node:net';
 import os from 'node:os';
 import { join } from 'node:path';
 import { makeAuthority, makeCertificate } from '../certificates.js';
-import { ClusterUnderTest, runHolt, type ServerUnderTest } from './cluster-under-test.js';
+import { ClusterUnderTest, mainPath, runHolt, type ServerUnderTest } from './cluster-under-test.js';
 import { eventually, within } from './eventually.js';
 import { httpArguments, httpGet, httpPortOf, scrape } from './http-client.js';
 import { RespConnection } from './resp-connection.js';
+import { runProgram } from './run-program.js';
 
 async function readiness(server: ServerUnderTest): Promise<string> {
   const { status, body } = await httpGet(httpPortOf(server), '/readyz');
@@ -185,7 +186,10 @@ describe('Metrics and health', () => {
     assert.equal(await health(['--connect', `localhost:${port}`, '--wait', '60']), '0 ready');
     assert.equal(await health(['--live'], { HOLT_HTTP_PORT: port, HOLT_HTTP_BIND: '*' }), '0 ok');
     assert.equal(await health(['--connect', server.baseAddress]), '1 unreachable');
-    assert.equal(await health([]), '2');
+    // In a checkout it would find the cluster that `npm start` has left.
+    const elsewhere = { cwd: '/dev', environment: {} };
+    const lost = await runProgram(process.execPath, [mainPath, 'health'], elsewhere);
+    assert.deepEqual([lost.code, lost.stdout], [2, '']);
     assert.equal(await health(['--connect', 'no address']), '2');
     assert.equal(await health(['--connect', `localhost:${port}`, '--wait', 'long']), '2');
   });
