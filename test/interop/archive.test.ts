@@ -62,7 +62,9 @@ describe('An archive in a directory', () => {
   });
 
   it('tells an undo how to find the same state again', async () => {
-    const undo = ['undo', '--from', archive, '--yes', '--match', 'a', '--replace', ...connect];
+    // The archive itself may get the second SET in time, and then there is nothing to undo.
+    const copy = join(directory, 'copy');
+    const undo = ['undo', '--from', copy, '--yes', '--match', 'a', '--replace', ...connect];
     for (const [until, again] of [
       [['--until', '1ms'], /again with --until 20\S+Z instead of --until 1ms$/m],
       [[], /again with --until 20\S+Z$/m],
@@ -70,6 +72,10 @@ describe('An archive in a directory', () => {
     ] as const) {
       await client.call('SET', 'a', 1);
       await archiveReaches(cluster.server(1));
+      fs.rmSync(copy, { recursive: true, force: true });
+      cluster.server(1).pause();
+      fs.cpSync(archive, copy, { recursive: true });
+      cluster.server(1).resume();
       await client.call('SET', 'a', 'changed');
       assert.match(await holtExits(0, [...undo, ...until]), again);
     }
