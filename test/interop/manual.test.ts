@@ -41,7 +41,10 @@ const notRun: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
   'docs/testing.md': { beforeAll: 'Jest is not a dependency' },
   'docs/tutorial.md': { 'npm pack': 'It changes the machine. install.test.ts installs a tarball' },
-  'docs/zones.md': { '--zone': 'It needs several machines. zones.test.ts has these options' },
+  'docs/zones.md': {
+    '--zone': 'It needs several machines. zones.test.ts has this option',
+    '--leader-zone': 'It needs several machines. zones.test.ts has this option',
+  },
 };
 
 /** container.test.ts and recipes.test.ts cover these. */
