@@ -119,7 +119,7 @@ export class SegmentCache<Segment extends CachedSegment> {
     this.#reads?.delete(segment);
   }
 
-  /** False also if the collection no longer has it. */
+  /** Whether the segment still belongs to the collection and has its page in memory. */
   isHot(segment: Segment): boolean {
     return this.#hot.has(segment);
   }

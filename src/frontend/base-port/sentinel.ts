@@ -60,7 +60,7 @@ const tellMs = 5000;
 const suspectMs = 10_000;
 /** The replicas are looked at less often than the master, because that reads the whole map. */
 const ticksPerLook = 10;
-/** How often to look for the next leader while somebody waits for it. */
+/** The interval at which a waiting client or a stopping server checks for a new leader. */
 const pollMs = 5;
 /** Tells other servers that clients use the Sentinels. Those of earlier releases ignore it. */
 const inUse = Buffer.from('sentinel');
