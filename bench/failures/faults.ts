@@ -7,7 +7,8 @@ import type { Store } from './store.js';
 
 export interface Fault {
   readonly title: string;
-  readonly begin: (leader: Host, hosts: Hosts, store: Store) => unknown;
+  /** The clients are connected to `contact`. */
+  readonly begin: (leader: Host, hosts: Hosts, store: Store, contact: Host) => unknown;
   readonly warmUpSeconds: number;
   /** When the rate is measured again. */
   readonly afterSeconds: number;
@@ -75,8 +76,11 @@ export const faults: Readonly<Record<string, Fault>> = {
   },
   'reset-link': {
     ...unsettling,
-    title: 'A firewall resets its connections to one follower',
-    begin: ({ number }, { network }) => network.setResets(number, [(number % 3) + 1]),
+    title: 'A firewall resets its connections to the follower without clients',
+    begin({ number }, { network }, _, contact) {
+      const third = [1, 2, 3].filter((other) => other !== number && other !== contact.number);
+      network.setResets(number, third);
+    },
   },
   'reset-links': {
     ...unsettling,

@@ -33,7 +33,7 @@ export async function runRound(hosts: Hosts, store: Store, fault: Fault): Promis
     const termsBefore = await store.terms(contact);
     const rateBefore = await load.rate();
     load.forget();
-    await fault.begin(leader, hosts, store);
+    await fault.begin(leader, hosts, store, contact);
     await sleep(1000 * fault.afterSeconds);
     const rateAfter = await load.rate();
     const { pauseMs, errors } = load;
