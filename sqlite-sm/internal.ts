@@ -89,6 +89,7 @@ export { type LoggedStep, twoPhaseSteps } from './sharding/two-phase-commit/logg
 export { SqliteStateMachine } from './state-machine.js';
 export { ColdCounts, coldReadBoundsMs } from './storage/cold-counts.js';
 export { Database, type WriteStatement } from './storage/database.js';
+export { hasWrongName, type WrongName, wrongNameOf } from './storage/disk/key-reader.js';
 export { checkMarker } from './storage/disk/marker.js';
 export type { RowFetch, RowFetcher } from './storage/disk/row-fetcher.js';
 export { sealDatabase, trustedEndOf } from './storage/disk/sealing.js';

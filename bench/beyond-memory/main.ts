@@ -12,6 +12,7 @@ import { inMemory } from './in-memory.js';
 import { queue } from './queue.js';
 import { Results, type Run } from './run.js';
 import type { Store } from './server.js';
+import { smallKeys } from './small-keys.js';
 import { Strings } from './strings.js';
 import { mixed, snapshot } from './three-servers.js';
 
@@ -27,6 +28,7 @@ const rows: Record<string, (run: Run) => Promise<void>> = {
   indexed: forEachStore((run, store) => documents(run, store, true)),
   stream: forEachStore(stream),
   queue: forEachStore(queue),
+  'small-keys': forEachStore(smallKeys),
   snapshot: forEachStore(snapshot),
   mixed,
   'in-memory': inMemory,

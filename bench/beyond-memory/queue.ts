@@ -2,15 +2,14 @@
 
 import fs from 'node:fs';
 import { join } from 'node:path';
+import { besideHotGets, setHotKey } from './hot-gets.js';
 import { type Load, runLoad } from './load.js';
-import { command, getAnyVersion, popJob, pushJob, set } from './requests.js';
+import { command, popJob, pushJob } from './requests.js';
 import type { Run } from './run.js';
 import { Server, type Store } from './server.js';
 
 const fullJobs = 4_000_000;
 const pipeline = 100;
-const hotValueBytes = 64;
-const hotGetsPerSecond = 200;
 
 /** Fills the list, starts again after a reboot, and drains it. */
 export async function queue(run: Run, store: Store): Promise<void> {
@@ -18,11 +17,7 @@ export async function queue(run: Run, store: Store): Promise<void> {
   const setup = { ...run, memoryMiB: run.memoryMiB ?? 128 };
   const server = new Server(store, fs.mkdtempSync(join(run.directory, 'server-')));
   await server.run(setup, async () => {
-    await runLoad(server.port, {
-      clients: 1,
-      requests: 1,
-      exchange: () => set(0, 0, hotValueBytes),
-    });
+    await setHotKey(server);
     const filling = await besideHotGets(server, loadOf(jobs, pushJob));
     await server.untilIdle();
     run.results.add(store, 'queue', {
@@ -56,11 +51,7 @@ export async function queue(run: Run, store: Store): Promise<void> {
 async function drainInMemory(run: Run, store: Store, jobs: number): Promise<number> {
   const server = new Server(store, fs.mkdtempSync(join(run.directory, 'server-')));
   const rate = await server.run({ ...run, memoryMiB: 4096 }, async () => {
-    await runLoad(server.port, {
-      clients: 1,
-      requests: 1,
-      exchange: () => set(0, 0, hotValueBytes),
-    });
+    await setHotKey(server);
     await runLoad(server.port, loadOf(jobs, pushJob));
     await server.untilIdle();
     return (await besideHotGets(server, loadOf(jobs, popJob))).perSecond;
@@ -71,18 +62,4 @@ async function drainInMemory(run: Run, store: Store, jobs: number): Promise<numb
 
 function loadOf(requests: number, exchange: Load['exchange']): Load {
   return { clients: 1, pipeline, requests, exchange };
-}
-
-async function besideHotGets(server: Server, load: Load) {
-  const end = new AbortController();
-  const [{ perSecond }, gets] = await Promise.all([
-    runLoad(server.port, load).finally(() => end.abort()),
-    runLoad(server.port, {
-      clients: 1,
-      perSecond: hotGetsPerSecond,
-      ended: end.signal,
-      exchange: () => getAnyVersion(0, hotValueBytes),
-    }),
-  ]);
-  return { perSecond, longestGetMs: gets.longestMs };
 }

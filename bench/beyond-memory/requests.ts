@@ -49,9 +49,22 @@ export function set(number: number, version = number, length = valueBytes): Exch
   return { request: [head, randomBytes(version, length - keyBytes), '\r\n'], reply: ok };
 }
 
-export function get(number: number): Exchange {
-  const { request, reply } = getAnyVersion(number);
-  return { request, reply: [reply[0]!, randomBytes(number, valueBytes - keyBytes), '\r\n'] };
+/** As `set`, for a key that expires after a day. */
+export function setExpiring(number: number, version: number, length: number): Exchange {
+  const [head, ...value] = set(number, version, length).request;
+  return {
+    request: [String(head).replace('*3', '*5'), ...value, bulk('EX'), bulk('86400')],
+    reply: ok,
+  };
+}
+
+export function getMissing(number: number): Exchange {
+  return command(['GET', keyOf(number)], '$-1\r\n');
+}
+
+export function get(number: number, length = valueBytes): Exchange {
+  const { request, reply } = getAnyVersion(number, length);
+  return { request, reply: [reply[0]!, randomBytes(number, length - keyBytes), '\r\n'] };
 }
 
 /** For a key that other clients overwrite: checks the length, and the key in the value. */

@@ -18,11 +18,53 @@ export interface ElementRange {
   readonly to: number;
 }
 
-/** A number is the id of a string's row. */
-export type ColdRows = number | ElementRange;
+/** The rows of keys whose names have left memory. */
+export interface KeyIds {
+  readonly keyIds: readonly number[];
+}
 
-export interface ColdData {
-  readonly rows: ColdRows;
+/** A number is the id of a string's row. */
+export type ValueRows = number | ElementRange;
+export type ColdRows = ValueRows | KeyIds;
+
+export function isKeyIds(rows: ColdRows): rows is KeyIds {
+  return typeof rows !== 'number' && 'keyIds' in rows;
+}
+
+/** A key as live.db has it. */
+export interface StoredKey {
+  readonly id: number;
+  readonly type: number;
+  readonly version: number;
+  readonly expiry: number | bigint | null;
+  readonly name: Buffer;
+  /** Undefined when it is only in the file. */
+  readonly value: Buffer | undefined;
+  readonly valueLength: number;
+}
+
+/** Only tests use others than `usualColdKeys`. */
+export interface ColdKeyOptions {
+  /** Up to 32. */
+  readonly fingerprintBits: number;
+  /** So much of a database's keys stays in memory, which is allocated in larger units anyway. */
+  readonly keptBytes: number;
+}
+
+export const usualColdKeys: ColdKeyOptions = { fingerprintBits: 32, keptBytes: 256 * 1024 };
+
+export interface ColdKeyReader extends ColdKeyOptions {
+  /** For the bytes that were read for `KeyIds`. */
+  unpack(bytes: Buffer): readonly StoredKey[];
+  /**
+   * Has the replica stopped, because the row of this key is not what was written. Returns the error
+   * to throw. `wrongName`: what the row has instead of the key's name.
+   */
+  damage(id: number, wrongName: Buffer | undefined): Error;
+}
+
+export interface ColdData<Rows extends ColdRows = ColdRows> {
+  readonly rows: Rows;
   /** The length of a string. For elements, roughly the memory that they take. */
   readonly byteLength: number;
   /** Calls nest. */
@@ -40,6 +82,8 @@ export interface ColdData {
 export interface ColdReader {
   /** False if the disk reads only strings. Collections then stay in memory. */
   readonly readsElements: boolean;
+  /** @internal Left out if the disk cannot read keys. Their names then stay in memory. */
+  readonly keys?: ColdKeyReader | undefined;
   /**
    * Returns the value of a string, or elements for `unpackElements`. May throw `ColdMiss`, so call
    * it before changing anything. `following`: other data that the command is going to read.
@@ -56,7 +100,7 @@ export interface ColdReader {
   /** As `prefetch`, for data that later entries are going to need. Also while one is applied. */
   prefetchForEntries(wanted: readonly ColdData[]): void;
   /** Reads the rows as they are now, even if their key changes. The data stays cold. */
-  readInOrder(data: ColdData, done: (bytes: Buffer) => void): void;
+  readInOrder(data: ColdData<ValueRows>, done: (bytes: Buffer) => void): void;
   /** Fetched data would soon displace other values. */
   readonly isMemoryShort: boolean;
   /** The size of all windows (storage/read-ahead.ts). */
@@ -107,8 +151,7 @@ export class ColdSet {
   addAll(pieces: Iterable<ColdData>): void {
     for (const data of pieces) {
       if (this.isFull) return;
-      const { rows } = data;
-      const name = typeof rows === 'number' ? rows : `${rows.collection} ${rows.from}`;
+      const name = nameOf(data.rows);
       this.#names ??= new Set();
       if (this.#names.has(name)) continue;
       this.#names.add(name);
@@ -116,6 +159,11 @@ export class ColdSet {
       this.#byteLength += data.byteLength;
     }
   }
+}
+
+function nameOf(rows: ColdRows): number | string {
+  if (typeof rows === 'number') return rows;
+  return isKeyIds(rows) ? `keys ${rows.keyIds}` : `${rows.collection} ${rows.from}`;
 }
 
 export function coldByteLength(pieces: readonly ColdData[]): number {

@@ -3,6 +3,7 @@
 import { Buffer } from 'node:buffer';
 import type { ColdData } from '../base/cold-data.js';
 import { type Command, commandKeys } from '../keyspace/command-api/table.js';
+import { dueKeys } from '../keyspace/due-keys.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 import type { Keys } from '../memory/keys.js';
 import { formatId } from '../types/stream/stream-ids.js';
@@ -14,27 +15,23 @@ import { mayHaveValue } from './values.js';
 
 /** As many as one record of active expiry deletes. */
 const dueKeysMax = 200;
-/** The entry's stamp is not known here. It is usually less than this after the last one. */
-const dueSoonMs = 60_000;
 
+/** The keys of the command must not be cold. `stampMs`: of its entry. */
 export function* coldValuesOf(
   keyspace: Keyspace,
   command: Command,
   db: number,
   args: readonly Buffer[],
+  stampMs: number,
 ): Generator<ColdData> {
   const { all } = keyspace.databases;
   if (command.name === 'holt|feed-scan') return yield* ofScan(keyspace, String(args[1]));
   if (command.name !== 'holt|expire-due') {
-    const entries = commandKeys(command, args).map((name) => all[db]!.find(name));
+    const entries = commandKeys(command, args).map((name) => all[db]!.findInMemory(name));
     return yield* ofEntries(keyspace, db, entries);
   }
   for (const [each, keys] of all.entries()) {
-    const due: number[] = [];
-    keys.orders.walkExpiries((entry) => {
-      const isSoon = keys.expiresMs(entry)! <= keyspace.nowMs + dueSoonMs;
-      return (isSoon || due.length === 0) && due.push(entry) < dueKeysMax;
-    });
+    const due = dueKeys(keyspace, keys, stampMs, dueKeysMax).map(({ entry }) => entry);
     yield* ofEntries(keyspace, each, due);
   }
 }

@@ -15,6 +15,14 @@ import { mayHaveValue, readValue } from './values.js';
 /** The scan leaves most of the outbox to the changes, which cannot wait. */
 const outboxShare = 1 / 32;
 
+/** Passing a key costs much less than reporting it. */
+const passingCost = 1 / 8;
+
+/** A step looks at so many keys at most. */
+export function passedKeysMax(): number {
+  return feedLimits.scannedKeys / passingCost;
+}
+
 /** Slots that are being handed over may come back, or else the target scans them. */
 export function canScan({ feeds, slotMoves }: Keyspace, feed: Feed): boolean {
   if (feed.progress.scans.length === 0 || slotMoves.outgoing.length > 0) return false;
@@ -37,8 +45,7 @@ export function nextKeys(keyspace: Keyspace, feed: Feed): { entries: number[]; e
     const isWanted =
       isScanned[keys.slot(entry)] === 1 && keyspace.feeds.matching(db, name).includes(feed);
     if (isWanted) entries.push(entry);
-    // Passing a key costs much less than reporting it.
-    left -= (isWanted ? 1 : 1 / 8) + (name.length >> 12);
+    left -= (isWanted ? 1 : passingCost) + (name.length >> 12);
     if (left <= 0) endId = id;
     return left > 0;
   });

@@ -12,6 +12,8 @@ import { stringType } from '../base/type-codes.js';
 import { FrozenValue } from '../keyspace/frozen-value.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 import type { KeyObserver, Keys } from '../memory/keys.js';
+import { Slabs } from '../memory/slabs.js';
+import { SortedRows } from '../memory/sorted-rows.js';
 import { DatabaseSums, type DigestedKey, KeyDigest } from './redis-digest.js';
 
 /** Steps of a slice: some milliseconds. */
@@ -49,8 +51,8 @@ export class DatasetDigest implements KeyObserver {
   /** Keys with higher ids came later. */
   readonly #lastId: number;
   readonly #isHidden: (slot: number) => boolean;
-  /** The entries of each database that were read, as bits. */
-  readonly #read: readonly Uint8Array[];
+  /** The ids of the keys that were read before their turn. */
+  readonly #readEarly = new SortedRows(new Slabs(), 1);
   readonly #sums = new DatabaseSums();
   /** Large values that are still to be read. */
   readonly #kept: { readonly db: number; readonly digest: KeyDigest }[] = [];
@@ -69,7 +71,6 @@ export class DatasetDigest implements KeyObserver {
     this.#stampMs = keyspace.stampMs;
     this.#lastId = keyspace.numbers.last;
     this.#isHidden = keyspace.slotMoves.hiddenNow;
-    this.#read = this.#databases.map(({ entries }) => new Uint8Array((entries.end >>> 3) + 1));
     keyspace.changes.observers.add(this);
   }
 
@@ -115,7 +116,7 @@ export class DatasetDigest implements KeyObserver {
     const found: ColdData[] = [];
     if (keys === undefined || this.#kept.length > 0) return found;
     let steps = 0;
-    keys.orders.walkById(this.#afterId, (entry) => {
+    keys.orders.walkInMemory(this.#afterId, (entry) => {
       const data =
         steps > 0 && this.#isWanted(this.#db, keys, entry) && keys.blocks.coldData(entry);
       if (data) found.push(data);
@@ -149,14 +150,18 @@ export class DatasetDigest implements KeyObserver {
   #visit(db: number, keys: Keys, stepsMax: number): number {
     let steps = 1;
     let isDone = true;
-    keys.orders.walkById(this.#afterId, (entry) => {
-      const id = keys.entries.id(entry);
-      if (id > this.#lastId) return false;
-      steps += 1 + this.#readOnce(db, keys, entry, false);
-      this.#afterId = id;
-      isDone = steps < stepsMax && this.#kept.length === 0;
-      return isDone;
-    });
+    keys.orders.walkById(
+      this.#afterId,
+      (entry) => {
+        const id = keys.entries.id(entry);
+        if (id > this.#lastId) return false;
+        steps += 1 + this.#readOnce(db, keys, entry, false);
+        this.#afterId = id;
+        isDone = steps < stepsMax && this.#kept.length === 0;
+        return isDone;
+      },
+      stepsOfSlice / 2,
+    );
     if (isDone) {
       this.#db += 1;
       this.#afterId = 0;
@@ -165,21 +170,26 @@ export class DatasetDigest implements KeyObserver {
   }
 
   #isWanted(db: number, keys: Keys, entry: number): boolean {
-    if (keys.entries.id(entry) > this.#lastId) return false;
-    if (this.#read[db]![entry >>> 3]! & (1 << (entry & 7))) return false;
+    if (!this.#isUnread(db, keys.entries.id(entry))) return false;
     const expiresMs = keys.expiresMs(entry);
     return (expiresMs === null || expiresMs > this.#stampMs) && !this.#isHidden(keys.slot(entry));
   }
 
+  #isUnread(db: number, id: number): boolean {
+    const isAhead = db > this.#db || (db === this.#db && id > this.#afterId);
+    return isAhead && id <= this.#lastId && this.#readEarly.find(id) === undefined;
+  }
+
   /** These return the steps that they took. */
   #readOnce(db: number, keys: Keys, entry: number, isChanging: boolean): number {
-    if (keys.entries.id(entry) > this.#lastId) return 0;
+    const id = keys.entries.id(entry);
+    if (!this.#isUnread(db, id)) return 0;
     let steps = 0;
     if (this.#isWanted(db, keys, entry)) {
       const mustFreeze = isChanging && keys.blocks.isCold(entry) && this.#keyspace.cold.canFetch;
       steps = mustFreeze ? this.#freeze(db, keys, entry) : this.#readKey(db, keys, entry);
     }
-    this.#read[db]![entry >>> 3]! |= 1 << (entry & 7);
+    if (isChanging) this.#readEarly.add(id);
     return steps;
   }
 

@@ -124,7 +124,7 @@ class ValueDigestRead extends FetchingRead {
     this.#queue?.clear();
     this.#keys = this.#names.map((name) => {
       const entry = keys.find(name);
-      return entry < 0 ? undefined : new QueuedKey(keys, entry);
+      return entry < 0 ? undefined : new QueuedKey(keys, keys.entries.id(entry), entry);
     });
     this.#stampMs = keyspace.stampMs;
     this.#digest = undefined;
@@ -151,7 +151,8 @@ class ValueDigestRead extends FetchingRead {
     return this.#replies;
   }
 
-  #digestOf(keyspace: Keyspace, { frozen, keys, entry, expiryMs }: QueuedKey): KeyDigest {
+  #digestOf(keyspace: Keyspace, key: QueuedKey): KeyDigest {
+    const { frozen, keys, entry, expiryMs } = key.load();
     const value = frozen?.open() ?? copyOfValue(keyspace, keys, entry);
     return new KeyDigest({ value, hasExpiry: expiryMs !== 0, stampMs: this.#stampMs });
   }

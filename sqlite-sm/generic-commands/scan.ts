@@ -26,6 +26,7 @@ const keysRowsMax = 2000;
  */
 class KeysRead extends SlicedRead {
   override readonly commandName = 'keys';
+  override readonly mayMiss = true;
   readonly #pattern: Buffer | undefined;
   readonly #names: Buffer[] = [];
   #cursor = 0;

@@ -86,6 +86,8 @@ export class Databases {
       const keys = this.all.find(({ space }) => space === row.space);
       assert(keys !== undefined, 'A row that was loaded is of no database');
       const { name, value, valueLength, type, expiry, version, id } = row;
+      const staysCold = keys.paging.cold.count > 0 || (isMemoryFull && keys.leavableKeyBytes > 0);
+      if (staysCold && type === stringType) return keys.loadCold(row);
       const entry = keys.load(name, value, valueLength, type, expiry, version, id);
       if (type !== stringType) this.#loader.add(keys, entry);
     });
@@ -208,6 +210,13 @@ export class Databases {
     return entry < 0 ? 0 : keys.entries.valueLength(entry);
   }
 
+  /** @internal At least `lengthIn`, without reading a cold key. */
+  lengthBoundIn(db: number, name: Buffer): number {
+    const keys = this.#at(db);
+    const entry = keys.findInMemory(name);
+    return entry < 0 ? keys.paging.lengthMax : keys.entries.valueLength(entry);
+  }
+
   /** A string is one element. */
   contentsIn(db: number, name: Buffer): KeyContents | undefined {
     const { collections, slotMoves } = this.#options;
@@ -223,14 +232,17 @@ export class Databases {
     const keys = this.#at(db);
     const names: Buffer[] = [];
     if (limit <= 0 || this.#options.slotMoves.isHidden(slot)) return names;
-    keys.walkSlot(slot, (entry) => names.push(keys.blocks.name(entry)) < limit);
+    keys.walkSlot(slot, (entry) => names.push(keys.blocks.name(entry)) < limit, limit);
     return names;
   }
 
   /** All keys count as used now, and once. */
   forgetUses(): void {
     const { ofNewKey } = this.#options.accesses;
-    for (const { entries } of this.all) entries.setAllAccesses(ofNewKey);
+    for (const { entries, paging } of this.all) {
+      entries.setAllAccesses(ofNewKey);
+      paging.cold.setAllAccesses(ofNewKey);
+    }
   }
 
   #at(db: number): Keys {
@@ -257,6 +269,7 @@ export class Databases {
       accesses,
       keepCollection,
       evictCollection,
+      isLive: (keys) => this.all.includes(keys),
     });
   }
 }

@@ -2,6 +2,7 @@
 
 import { numberBytes } from '../base/element.js';
 import { stringType } from '../base/type-codes.js';
+import type { KeyRef } from '../memory/key-orders.js';
 import type { Keys } from '../memory/keys.js';
 import { isColdAndLarge } from './containers/cold-collections.js';
 import type { Keyspace } from './keyspace.js';
@@ -17,9 +18,7 @@ const movingKeysMax = 500;
 export function hasDue(keyspace: Keyspace, stampMs: number): boolean {
   if (keyspace.importMode.isOn) return false;
   return keyspace.databases.all.some((keys) => {
-    const first = keys.orders.firstToExpire;
-    const mayBeDue = first !== undefined && (keys.expiresMs(first) as number) <= stampMs;
-    if (mayBeDue && dueKeys(keyspace, keys, stampMs, 1).length > 0) return true;
+    if (dueKeys(keyspace, keys, stampMs, 1).length > 0) return true;
     return firstWithElementsDue(keyspace, keys, stampMs) !== undefined;
   });
 }
@@ -36,15 +35,18 @@ function isDeferred({ twoPhase, slotMoves, feeds }: Keyspace, slot: number): boo
   );
 }
 
-/** Up to `limit`. */
-function dueKeys(keyspace: Keyspace, keys: Keys, stampMs: number, limit: number): number[] {
-  const due: number[] = [];
+/** Up to `limit`, in the order in which `removeDue` deletes them. It reads nothing. */
+export function dueKeys(keyspace: Keyspace, keys: Keys, stampMs: number, limit: number): KeyRef[] {
+  const due: KeyRef[] = [];
+  if (keys.orders.firstExpiryMs > stampMs) return due;
   let lockedCount = 0;
-  keys.orders.walkExpiries((entry) => {
-    if ((keys.expiresMs(entry) as number) > stampMs) return false;
-    if (isDeferred(keyspace, keys.slot(entry))) return ++lockedCount < lockedKeysMax;
-    return due.push(entry) < limit;
-  });
+  for (const key of keys.orders.refsByExpiry()) {
+    if (key.expiresMs > stampMs) break;
+    const isEnough = isDeferred(keyspace, key.slot)
+      ? ++lockedCount >= lockedKeysMax
+      : due.push(key) >= limit;
+    if (isEnough) break;
+  }
   return due;
 }
 
@@ -83,8 +85,9 @@ function removeDueKeys(keyspace: Keyspace, limit: number): number {
   let count = 0;
   let bytes = 0;
   for (const keys of keyspace.databases.all) {
-    for (const entry of dueKeys(keyspace, keys, keyspace.stampMs, limit - count)) {
+    for (const key of dueKeys(keyspace, keys, keyspace.stampMs, limit - count)) {
       if (bytes >= dueBytesMax) return count;
+      const entry = keys.orders.entryOf(key);
       // Groups with replicas of older releases go on as these do.
       const isOld = !keyspace.features.expiryCountsOnlyStrings;
       bytes += isOld ? lengthInMemory(keys, entry) : keys.stringLength(entry);

@@ -3,8 +3,12 @@
 //
 // The leader chooses, by what it knows of the uses of keys. Other replicas know something else, so
 // the entry names the keys (apply/internal-commands/evict.ts).
+//
+// Cold keys are compared like the others. Only the row of one has its version and name, so those
+// that are chosen have to be loaded, and become victims afterwards.
 
 import { type AccessClock, frequencyMax } from '../memory/access-clock.js';
+import type { KeyRef } from '../memory/key-orders.js';
 import type { Keys } from '../memory/keys.js';
 
 /** Servers send each other a policy as its position, so new ones go at the end. */
@@ -40,6 +44,17 @@ export interface Victim {
   readonly version: number;
 }
 
+/** A key that was chosen, and may be cold. */
+export interface Candidate extends KeyRef {
+  readonly db: number;
+}
+
+export interface Chosen {
+  readonly victims: readonly Victim[];
+  /** To be loaded, and passed to the next search. */
+  readonly cold: readonly Candidate[];
+}
+
 /** Every replica needs some milliseconds to delete so many keys. The next entry has the others. */
 const victimsMax = 1000;
 /** So many go of each sample. */
@@ -52,7 +67,7 @@ const sampledMax = 16 * comparedMax;
 
 /**
  * `isHidden`: the slot is not served here now, and its keys stay. `random`: in [0, 1). Returns none
- * when the policy allows none.
+ * when the policy allows none. `loaded`: the cold keys of the last search.
  */
 export function chooseVictims(
   databases: readonly Keys[],
@@ -60,26 +75,36 @@ export function chooseVictims(
   accesses: AccessClock,
   random: () => number,
   { policy, samples, bytes, isKept }: VictimSearch,
-): readonly Victim[] {
-  if (policy === 'noeviction') return [];
+  loaded: readonly Candidate[] = [],
+): Chosen {
   const choice = new Choice(databases, isHidden, bytes, isKept);
+  if (policy === 'noeviction') return choice;
+  for (const key of loaded) {
+    const keys = databases[key.db]!;
+    const entry = keys.orders.entryInMemory(key);
+    // It may have lost its expiry during the fetch.
+    const isProtected =
+      entry >= 0 && policy.startsWith('volatile') && keys.expiresMs(entry) === null;
+    if (!isProtected) choice.take(key);
+  }
+  if (choice.isEnough) return choice;
   if (policy === 'volatile-ttl') {
-    for (const { db, entry } of firstToExpire(databases, isHidden, bytes)) choice.take(db, entry);
-    return choice.victims;
+    for (const key of firstToExpire(databases, isHidden, bytes)) choice.take(key);
+    return choice;
   }
   const pool = new Pool(databases, policy.startsWith('volatile'));
   const score = policy.endsWith('random') ? () => 0 : scoreBy(accesses);
   if (pool.count <= comparedMax) {
     const sample = new Sample(pool, pool.count, (at) => at, score, random);
     sample.giveWorst(choice, victimsMax);
-    return choice.victims;
+    return choice;
   }
   const draw = (): number => Math.floor(random() * pool.count);
   const size = victimsOfSample * (policy.endsWith('random') ? 1 : Math.min(samples, samplesMax));
   for (let sampled = 0; !choice.isEnough && sampled < sampledMax; sampled += size) {
     new Sample(pool, size, draw, score, random).giveWorst(choice, victimsOfSample);
   }
-  return choice.victims;
+  return choice;
 }
 
 /** A whole number: the highest goes first. */
@@ -95,8 +120,6 @@ class Pool {
   readonly databases: readonly Keys[];
   readonly count: number;
   readonly #isVolatile: boolean;
-  /** The database of the key that `at` found last. */
-  db = 0;
 
   constructor(databases: readonly Keys[], isVolatile: boolean) {
     this.databases = databases;
@@ -104,13 +127,15 @@ class Pool {
     this.count = databases.reduce((sum, keys) => sum + this.#countOf(keys), 0);
   }
 
-  at(number: number): number {
+  at(number: number): Candidate & { readonly access: number } {
     let rank = number;
-    for (this.db = 0; ; this.db++) {
-      const keys = this.databases[this.db] as Keys;
+    for (let db = 0; ; db++) {
+      const keys = this.databases[db] as Keys;
       const count = this.#countOf(keys);
-      const { orders } = keys;
-      if (rank < count) return this.#isVolatile ? orders.volatileAt(rank) : orders.at(rank);
+      if (rank < count) {
+        const { id, slot, entry, access } = keys.orders.pick(rank, this.#isVolatile);
+        return { db, id, slot, entry, access };
+      }
       rank -= count;
     }
   }
@@ -122,9 +147,8 @@ class Pool {
 
 /** Some keys of a pool. */
 class Sample {
-  readonly #entries: Uint32Array;
-  readonly #databases: Uint8Array;
-  /** Score and place in the arrays as one number, because such numbers are sorted fast. */
+  readonly #keys: Candidate[] = [];
+  /** Score and place in `#keys` as one number, because such numbers are sorted fast. */
   readonly #ranking: Float64Array;
 
   /** `numberOf`: which key of the pool is at this place of the sample. */
@@ -135,27 +159,23 @@ class Sample {
     score: Score,
     random: () => number,
   ) {
-    this.#entries = new Uint32Array(size);
-    this.#databases = new Uint8Array(size);
     this.#ranking = new Float64Array(size);
     for (let place = 0; place < size; place++) {
-      const entry = pool.at(numberOf(place));
-      const { entries } = pool.databases[pool.db] as Keys;
-      this.#entries[place] = entry;
-      this.#databases[place] = pool.db;
+      const key = pool.at(numberOf(place));
+      this.#keys.push(key);
       // Any of those with the same score may go.
       const tie = Math.floor(random() * tieSteps);
-      this.#ranking[place] = (score(entries.access(entry)) * tieSteps + tie) * placeSteps + place;
+      this.#ranking[place] = (score(key.access) * tieSteps + tie) * placeSteps + place;
     }
     this.#ranking.sort();
   }
 
   giveWorst(choice: Choice, limit: number): void {
-    const end = choice.victims.length + limit;
+    const end = choice.count + limit;
     for (let at = this.#ranking.length - 1; at >= 0; at--) {
-      if (choice.isEnough || choice.victims.length === end) return;
+      if (choice.isEnough || choice.count === end) return;
       const place = (this.#ranking[at] as number) % placeSteps;
-      choice.take(this.#databases[place] as number, this.#entries[place] as number);
+      choice.take(this.#keys[place]!);
     }
   }
 }
@@ -164,8 +184,9 @@ const placeSteps = 2 ** Math.ceil(Math.log2(comparedMax + 1));
 const tieSteps = 256;
 
 /** The victims so far. */
-class Choice {
+class Choice implements Chosen {
   readonly victims: Victim[] = [];
+  readonly cold: Candidate[] = [];
   readonly #databases: readonly Keys[];
   readonly #isHidden: (slot: number) => boolean;
   readonly #isKept: VictimSearch['isKept'];
@@ -184,25 +205,36 @@ class Choice {
     this.#isKept = isKept;
   }
 
-  get isEnough(): boolean {
-    return this.#bytesLeft <= 0 || this.victims.length >= victimsMax;
+  get count(): number {
+    return this.#ids.size;
   }
 
-  /** Does nothing when there are enough, or the key was taken before, is hidden or kept. */
-  take(db: number, entry: number): void {
+  get isEnough(): boolean {
+    return this.#bytesLeft <= 0 || this.count >= victimsMax;
+  }
+
+  /** Does nothing when there are enough, or the key was taken before, is gone, hidden or kept. */
+  take(key: Candidate): void {
+    const { db, id, slot } = key;
     const keys = this.#databases[db] as Keys;
-    const id = keys.entries.id(entry);
-    if (this.isEnough || this.#ids.has(id) || this.#isHidden(keys.slot(entry))) return;
-    if (this.#isKept?.(db, keys.blocks.name(entry)) === true) return;
+    if (this.isEnough || this.#ids.has(id) || this.#isHidden(slot)) return;
+    const entry = keys.orders.entryInMemory(key);
+    if (entry >= 0) {
+      if (this.#isKept?.(db, keys.blocks.name(entry)) === true) return;
+      this.victims.push({ db, id, version: keys.entries.version(entry) });
+    } else if (keys.orders.isCold(id)) this.cold.push(key);
+    else return;
     this.#ids.add(id);
-    this.victims.push({ db, id, version: keys.entries.version(entry) });
-    this.#bytesLeft -= keys.bytesOf(entry);
+    this.#bytesLeft -= bytesOf(keys, entry);
   }
 }
 
-interface Expiring {
-  readonly db: number;
-  readonly entry: number;
+/** A cold key counts as an average one. */
+function bytesOf(keys: Keys, entry: number): number {
+  return entry >= 0 ? keys.bytesOf(entry) : keys.paging.dataBytes / keys.paging.cold.count;
+}
+
+interface Expiring extends Candidate {
   readonly expiresMs: number;
 }
 
@@ -220,14 +252,13 @@ function firstToExpire(
     let bytesLeft = bytes;
     let count = 0;
     let visited = 0;
-    keys.orders.walkExpiries((entry) => {
-      visited++;
-      if (isHidden(keys.slot(entry))) return visited < sampledMax;
-      found.push({ db, entry, expiresMs: keys.expiresMs(entry) as number });
-      bytesLeft -= keys.bytesOf(entry);
+    for (const key of keys.orders.refsByExpiry()) {
+      if (bytesLeft <= 0 || count === victimsMax || visited++ === sampledMax) break;
+      if (isHidden(key.slot)) continue;
+      found.push({ ...key, db });
+      bytesLeft -= bytesOf(keys, key.entry);
       count++;
-      return bytesLeft > 0 && count < victimsMax && visited < sampledMax;
-    });
+    }
   }
   return found.sort((a, b) => a.expiresMs - b.expiresMs);
 }

@@ -15,24 +15,35 @@ const changesMax = 1_000_000;
 
 export class QueuedKey {
   readonly keys: Keys;
-  /** Only valid until it is frozen. */
-  readonly entry: number;
   readonly id: number;
-  readonly version: number;
-  readonly type: number;
-  readonly expiryMs: number;
-  readonly stringLength: number;
+  /** These are set by `load`. The entry is valid until the next pause, or until it is frozen. */
+  entry: number;
+  version = 0;
+  type = 0;
+  expiryMs = 0;
+  stringLength = 0;
   frozen: FrozenValue | undefined;
   #name: Buffer | undefined;
 
-  constructor(keys: Keys, entry: number) {
+  /** `entry`: -1 for a cold key. */
+  constructor(keys: Keys, id: number, entry: number) {
     this.keys = keys;
+    this.id = id;
     this.entry = entry;
-    this.id = keys.entries.id(entry);
+    if (entry >= 0) this.load();
+  }
+
+  /** To be called before it is looked at, because it may be cold. May throw `ColdMiss`. */
+  load(): this {
+    if (this.frozen !== undefined) return this;
+    const { keys } = this;
+    const entry = keys.orders.entryOf(this);
+    this.entry = entry;
     this.version = keys.entries.version(entry);
     this.type = keys.type(entry);
     this.expiryMs = keys.entries.expiryMs(entry);
     this.stringLength = keys.stringLength(entry);
+    return this;
   }
 
   /** Valid until the next change, as is `value`. */
@@ -54,6 +65,7 @@ export class QueuedKey {
   }
 
   freeze(keyspace: Keyspace): FrozenValue {
+    this.load();
     this.#name ??= this.keys.blocks.name(this.entry);
     this.frozen ??= new FrozenValue(keyspace, this.keys, this.entry);
     return this.frozen;
@@ -76,8 +88,9 @@ export class KeyQueue implements KeyObserver {
     this.#left = keys.toReversed();
   }
 
+  /** It is loaded, which may throw `ColdMiss`. */
   get first(): QueuedKey | undefined {
-    return this.#left.at(-1);
+    return this.#left.at(-1)?.load();
   }
 
   /** Databases were flushed or swapped, or too much has changed. */
@@ -98,12 +111,23 @@ export class KeyQueue implements KeyObserver {
     this.#end();
   }
 
-  /** The cold values of the keys after the first. */
+  /** The cold keys after the first, and the cold values of the others. */
   *following(hasStrings: boolean): Iterable<ColdData> {
-    for (let at = this.#left.length - 2; at >= 0; at--) {
-      const { isCold, type, keys, entry } = this.#left[at]!;
-      if (isCold && (hasStrings || type !== stringType)) yield keys.blocks.coldData(entry)!;
+    const coldIds = new Map<Keys, number[]>();
+    const values: ColdData[] = [];
+    for (const key of this.#left.slice(0, -1).reverse()) {
+      if (key.frozen !== undefined) continue;
+      const { keys } = key;
+      const entry = keys.orders.entryInMemory(key);
+      if (entry < 0) {
+        if (!coldIds.has(keys)) coldIds.set(keys, []);
+        coldIds.get(keys)!.push(key.id);
+      } else if (keys.blocks.isCold(entry) && (hasStrings || keys.type(entry) !== stringType)) {
+        values.push(keys.blocks.coldData(entry)!);
+      }
     }
+    for (const [keys, ids] of coldIds) yield* keys.paging.dataOf(ids, 'adjacent');
+    yield* values;
   }
 
   /** To be called before each pause. */
@@ -133,7 +157,7 @@ export class KeyQueue implements KeyObserver {
     if (isCopied) this.#frozenBytes += keys.entries.valueLength(entry);
     let frozen: FrozenValue | undefined;
     for (const key of changing) {
-      key.frozen ??= frozen;
+      key.load().frozen ??= frozen;
       // Only this replica reads, so the command that changes the key must not pay for it.
       this.#keyspace.budget.free(() => {
         frozen = key.freeze(this.#keyspace);

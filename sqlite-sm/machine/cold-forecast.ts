@@ -1,5 +1,8 @@
 // Predicts from their keys which cold data commands are going to read. A wrong prediction costs
 // time, but changes no result.
+//
+// It reads nothing itself. So the long value of a cold key is predicted only once the key is
+// loaded.
 
 import type { Buffer } from 'node:buffer';
 import { type ColdData, ColdSet } from '../base/cold-data.js';
@@ -13,8 +16,9 @@ import { readHold, readRelease } from '../keyspace/group-state/two-phase-records
 import type { Keyspace } from '../keyspace/keyspace.js';
 import type { Keys } from '../memory/keys.js';
 import { collectionDefinitionOf } from '../types/registry.js';
+import { coldKeysOf } from './key-forecast.js';
 
-/** These replace the values of their keys, or use only what is always in memory. */
+/** These replace the values of their keys, or use only their heads. */
 const ignoringValues = new Set(
   `del unlink exists touch type strlen mset msetnx msetex setex psetex setnx restore persist
    expire pexpire expireat pexpireat ttl pttl expiretime pexpiretime`.split(/\s+/),
@@ -29,49 +33,76 @@ export class ColdForecast {
     this.#keyspace = keyspace;
   }
 
+  get hasColdKeys(): boolean {
+    return this.#keyspace().databases.all.some(({ paging }) => paging.cold.count > 0);
+  }
+
   ofCommand(db: number, args: readonly Buffer[]): readonly ColdData[] {
-    return collect((found) => this.#addCommand(found, db, args));
+    return collect((found) => this.#addCommand(found, db, args, 0));
   }
 
-  /** For the payload of an entry, or the record of a transaction. */
-  ofRecords(records: Buffer): readonly ColdData[] {
-    return collect((found) => this.#addRecords(found, records));
+  /** For the payload of an entry with this stamp, or the record of a transaction. */
+  ofRecords(records: Buffer, stampMs = this.#keyspace().stampMs): readonly ColdData[] {
+    return collect((found) => this.#addRecords(found, records, stampMs));
   }
 
-  #addRecords(found: ColdSet, records: Buffer): void {
+  #addRecords(found: ColdSet, records: Buffer, stampMs: number): void {
     for (let offset = 0; offset < records.length && !found.isFull; ) {
       const decoded = decodeRecord(records, offset);
       offset = decoded.end;
       const record = decoded.kind === numberedKind ? decoded.record : decoded;
+      for (const { db, name } of record.kind === transactionKind ? record.watched : []) {
+        found.addAll(coldKeysNamed(this.#keyspace().databases.all[db]!, [name]));
+      }
       for (const { db, args } of record.kind === transactionKind ? record.commands : [record]) {
-        this.#addCommand(found, db, args);
+        this.#addCommand(found, db, args, stampMs);
       }
     }
   }
 
-  #addCommand(found: ColdSet, db: number, given: readonly Buffer[]): void {
+  #addCommand(found: ColdSet, db: number, given: readonly Buffer[], stampMs: number): void {
     const command = this.#commands.find(given[0]!);
     if (command === undefined || !arityFits(command, given.length)) return;
-    if (command.isWrite && this.#keyspace().feeds.all.length > 0) {
-      this.#addForFeeds(found, command, db, plainArguments(given));
+    const coldKeys = this.#coldKeysOf(command, db, given, stampMs);
+    found.addAll(coldKeys);
+    if (command.isWrite && this.#keyspace().feeds.all.length > 0 && coldKeys.length === 0) {
+      this.#addForFeeds(found, command, db, plainArguments(given), stampMs);
     }
     if (ignoringValues.has(command.name)) return;
     const args = plainArguments(given);
     if (command.name === 'set' && !args.slice(3).some(comparesOrReturns)) return;
-    for (const part of this.#twoPhaseParts(command.name, args)) this.#addRecords(found, part);
+    for (const part of this.#twoPhaseParts(command.name, args))
+      this.#addRecords(found, part, stampMs);
     const keys = this.#keyspace().databases.all[db]!;
     if (keys.coldBytes === 0) return;
     for (const name of commandKeys(command, args)) {
       if (found.isFull) return;
-      const entry = keys.find(name);
+      const entry = keys.findInMemory(name);
       if (entry >= 0) found.addAll(this.#ofKey(keys, entry, args, name));
     }
   }
 
-  #addForFeeds(found: ColdSet, command: Command, db: number, args: readonly Buffer[]): void {
-    found.addAll(coldValuesOf(this.#keyspace(), command, db, args));
+  #coldKeysOf(command: Command, db: number, given: readonly Buffer[], stampMs: number): ColdData[] {
+    const keyspace = this.#keyspace();
+    const keys = keyspace.databases.all[db]!;
+    const { name } = command;
+    const isInternal = name.startsWith('holt|');
+    if (isInternal ? !this.hasColdKeys : keys.paging.cold.count === 0) return [];
+    const args = plainArguments(given);
+    const named = coldKeysNamed(keys, commandKeys(command, args));
+    return isInternal ? [...named, ...coldKeysOf(keyspace, { name, db, args, stampMs })] : named;
+  }
+
+  #addForFeeds(
+    found: ColdSet,
+    command: Command,
+    db: number,
+    args: readonly Buffer[],
+    stampMs: number,
+  ): void {
+    found.addAll(coldValuesOf(this.#keyspace(), command, db, args, stampMs));
     if (command.name !== 'holt|feed-deliver') return;
-    for (const trim of trimsOf(this.#keyspace(), args)) this.#addCommand(found, db, trim);
+    for (const trim of trimsOf(this.#keyspace(), args)) this.#addCommand(found, db, trim, stampMs);
   }
 
   #ofKey(keys: Keys, entry: number, args: readonly Buffer[], name: Buffer): Iterable<ColdData> {
@@ -90,6 +121,13 @@ export class ColdForecast {
     if (name !== 'holt|release') return [];
     return this.#keyspace().twoPhase.find(readRelease(args[1]!).lock)?.parts ?? [];
   }
+}
+
+function coldKeysNamed(keys: Keys, names: readonly Buffer[]): ColdData[] {
+  return keys.paging.dataOf(
+    names.flatMap((name) => keys.coldIdsOfName(name)),
+    'named',
+  );
 }
 
 function collect(add: (found: ColdSet) => void): readonly ColdData[] {

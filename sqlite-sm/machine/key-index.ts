@@ -67,8 +67,9 @@ export class KeyIndex {
   }
 
   /**
-   * @internal Adds the memory that the keys of each slot would take if no value were cold. It reads
-   * nothing from disk. Entries may be applied between its steps; keys that they add are left out.
+   * @internal Adds the memory that the keys of each slot would take if nothing were cold. It reads
+   * nothing from disk, and takes all cold keys to be of one size. Entries may be applied between
+   * its steps; keys that they add are left out.
    */
   *addBytesBySlot(bytes: Float64Array): Work {
     const lastId = this.#state.keyspace.numbers.last;
@@ -76,13 +77,17 @@ export class KeyIndex {
       for (let id = 0; ; yield) {
         const keys = this.#state.keyspace.databases.all[db]!;
         let left = keysPerStep;
-        keys.orders.walkById(id, (entry) => {
+        keys.orders.walkInMemory(id, (entry) => {
           id = keys.entries.id(entry);
           if (id > lastId) return false;
           bytes[keys.slot(entry)]! += keys.bytesOf(entry);
           return --left > 0;
         });
         if (left > 0) break;
+      }
+      const { cold, dataBytes } = this.#state.keyspace.databases.all[db]!.paging;
+      for (let slot = 0; cold.count > 0 && slot < slotCount; slot++) {
+        bytes[slot]! += Math.round((dataBytes * cold.countInSlot(slot)) / cold.count);
       }
     }
   }
@@ -119,6 +124,11 @@ export class KeyIndex {
     const { groups } = stream as Stream;
     const group = groups.find(groupName);
     return group && groups.firstClaimMs(group);
+  }
+
+  /** @internal At least `stringLength`, which may have to read the disk. */
+  stringLengthBound(db: number, name: Buffer): number {
+    return this.#state.isIncomplete ? 0 : this.#state.keyspace.databases.lengthBoundIn(db, name);
   }
 
   /** The length of a string as applied; 0 when there is no such key. */

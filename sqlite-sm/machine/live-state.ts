@@ -11,6 +11,7 @@
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
 import type { MachineEntry } from '../apply/entry-runner.js';
+import { type ColdKeyOptions, usualColdKeys } from '../base/cold-data.js';
 import type { FileDone } from '../base/effects.js';
 import { asFatal, FatalMachineError } from '../base/errors.js';
 import { KeyChanges } from '../keyspace/key-changes.js';
@@ -51,6 +52,8 @@ export interface StateOptions extends DiskOptions {
   readonly writeBackSliceBytes?: number;
   /** As in `WriteBackSize`. */
   readonly writeBackPartBytes?: number | undefined;
+  /** @internal */
+  readonly coldKeys?: ColdKeyOptions;
   /** @internal */
   readonly keyspaceClass?: typeof Keyspace;
 }
@@ -123,6 +126,7 @@ export class LiveState {
       hasColdData: () => this.valueMemory.coldBytes > 0 && this.#status === 'open',
       isMemoryShort: () =>
         this.valueMemory.freeBytes < budget.limitBytes / 8 && this.#status === 'open',
+      coldKeys: options.coldKeys ?? usualColdKeys,
       isMidEntry: () => this.isMidEntry && this.#status === 'open',
       onMemoryChange: () => {
         if (this.#status === 'open') this.valueMemory.look();
@@ -234,10 +238,13 @@ export class LiveState {
   loadNow(): void {
     const disk = this.#disk;
     assert(disk instanceof SqliteDisk, 'Another thread cannot be waited for');
-    disk.loadNow(this.#promptBytes, (rows) =>
-      this.#keyspace.databases.loadRows(rows, this.valueMemory.isFull()),
-    );
+    disk.loadNow(this.#promptBytes, (rows) => this.#loadRows(this.#keyspace, rows));
     this.#onLoaded();
+  }
+
+  #loadRows({ databases }: Keyspace, rows: Buffer): void {
+    databases.loadRows(rows, this.valueMemory.isFull());
+    this.valueMemory.onLoadedRows();
   }
 
   #load(done: FileDone): void {
@@ -247,7 +254,7 @@ export class LiveState {
       (rows) => {
         if (this.hasFailed) return;
         try {
-          keyspace.databases.loadRows(rows, this.valueMemory.isFull());
+          this.#loadRows(keyspace, rows);
         } catch (error) {
           // Rows that SQLite can read but that make no sense would fail every start.
           done(this.fail(isLocalFailure(error) ? error : damaged(String(error)), 'read live.db'));

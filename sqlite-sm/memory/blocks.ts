@@ -13,7 +13,7 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { isSameName, putBytes } from '../base/bytes.js';
-import type { ColdData, ColdReader, ColdRows } from '../base/cold-data.js';
+import type { ColdData, ColdReader, ValueRows } from '../base/cold-data.js';
 import { numberBytes } from '../base/element.js';
 import { assertFitsRow } from '../base/row-limit.js';
 import { codeOf, stringType } from '../base/type-codes.js';
@@ -63,6 +63,8 @@ export class Blocks {
   #leavableBytes = 0;
   /** The bytes of all values that are long enough for it, in memory or not. */
   #longBytes = 0;
+  /** The bytes of the strings that leave memory only with their names. */
+  #shortBytes = 0;
   /** How often each entry is pinned (base/cold-data.ts). */
   readonly #pins = new Map<number, number>();
 
@@ -256,7 +258,7 @@ export class Blocks {
   }
 
   /** @internal Undefined if the block has the value. */
-  coldData(entry: number): ColdData | undefined {
+  coldData(entry: number): ColdData<ValueRows> | undefined {
     const entries = this.#entries;
     if (!(entries.info(entry) & valueInFileFlag)) return undefined;
     const id = entries.id(entry);
@@ -286,7 +288,7 @@ export class Blocks {
     };
   }
 
-  #rowsOf(entry: number): ColdRows {
+  #rowsOf(entry: number): ValueRows {
     const info = this.#entries.info(entry);
     if (isString(info)) return this.#entries.id(entry);
     const typeCode = codeOf((info >>> typeShift) & typeMask);
@@ -351,10 +353,19 @@ export class Blocks {
     return this.#longBytes - this.#leavableBytes;
   }
 
+  /** @internal The strings that are not part of `longBytes`. */
+  get shortBytes(): number {
+    return this.#shortBytes;
+  }
+
   /** The entry has a value. */
   count(entry: number): void {
     const info = this.#entries.info(entry);
     const valueLength = this.#entries.valueLength(entry);
+    if (valueLength < valueInFileBytesMin) {
+      if (isString(info)) this.#shortBytes += valueLength;
+      return;
+    }
     this.#leavableBytes += this.#leavable(info, valueLength);
     this.#longBytes += this.#long(info, valueLength);
   }
@@ -364,6 +375,10 @@ export class Blocks {
    * the old value.
    */
   discount(info: number, valueLength: number): void {
+    if (valueLength < valueInFileBytesMin) {
+      if (isString(info)) this.#shortBytes -= valueLength;
+      return;
+    }
     this.#leavableBytes -= this.#leavable(info, valueLength);
     this.#longBytes -= this.#long(info, valueLength);
   }

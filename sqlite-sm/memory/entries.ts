@@ -1,7 +1,7 @@
 // The heads of keys: 32 bytes each, and 8 more among keys that expire, in typed arrays.
 //
-// An entry is a number that a key keeps for as long as it exists; structures that find, sort or
-// list keys store these numbers. The name and the value are in a block (slabs.ts).
+// An entry is a number that a key keeps for as long as it is in memory; structures that find, sort
+// or list keys store these numbers. The name and the value are in a block (slabs.ts).
 //
 //   u32  block     where name and value are
 //   u32  length    of the value, in bytes
@@ -53,7 +53,7 @@ export const writeBackFlags = inFileFlag | valueChangedFlag | anyListedFlag | us
 /** Milliseconds since the epoch; a bigint only beyond 2^53. Null: never. */
 export type Expiry = number | bigint | null;
 
-/** Shorter values are always in memory. */
+/** Shorter values leave memory only with their names. */
 export const valueInFileBytesMin = 128;
 
 export const headBytes = 32;

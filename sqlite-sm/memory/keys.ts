@@ -4,18 +4,21 @@
 //                          │        └─▶ block: name and value (blocks.ts)
 //                          └─ orders: by id, by expiry (key-orders.ts)
 //
+// A string may also leave memory as a whole (key-paging.ts). Finding it then brings it back.
+//
 // Here keys are found, added, changed and removed. Every change is reported to two others before it
 // happens: `Undo`, which can undo it, and `ChangeLog`, which brings it to live.db.
 
 import { Buffer } from 'node:buffer';
 import { putBytes } from '../base/bytes.js';
-import type { ColdReader } from '../base/cold-data.js';
+import type { ColdReader, StoredKey } from '../base/cold-data.js';
 import type { ElementChanges } from '../base/element.js';
 import { assertFitsRow } from '../base/row-limit.js';
 import { keySlot, slotCount } from '../base/slot.js';
 import { codeOf, stringType } from '../base/type-codes.js';
 import type { AccessClock } from './access-clock.js';
 import { Blocks, nameLengthBytes } from './blocks.js';
+import { coldKeyBytes } from './cold-keys.js';
 import { copyBytes } from './copies.js';
 import {
   anyListedFlag,
@@ -39,6 +42,7 @@ import {
 } from './entries.js';
 import { EntrySet } from './entry-set.js';
 import { KeyOrders } from './key-orders.js';
+import { KeyPaging, keyOverheadBytes } from './key-paging.js';
 import { ChangeAgain, HeadBefore, Insertion, Removal } from './key-steps.js';
 import { LargeValues } from './large-values.js';
 import type { NameHash } from './name-hash.js';
@@ -105,6 +109,8 @@ export interface KeysOptions {
   /** As `ColdData.keep`, for a cold collection. */
   readonly keepCollection: (keys: Keys, entry: number, rows: Buffer) => void;
   readonly evictCollection: (keys: Keys, entry: number) => void;
+  /** @internal As in `KeyPagingOptions`. */
+  readonly isLive: (keys: Keys) => boolean;
 }
 
 /** A block that is replaced and need not be kept. */
@@ -112,7 +118,9 @@ type OwnBlock = Pick<HeadBefore, 'block' | 'info' | 'valueLength'>;
 
 export class Keys {
   readonly entries = new Entries();
-  readonly orders = new KeyOrders(this.entries);
+  readonly orders: KeyOrders;
+  /** @internal */
+  readonly paging: KeyPaging;
   /** Names and values. */
   readonly blocks: Blocks;
   readonly large = new LargeValues();
@@ -128,6 +136,9 @@ export class Keys {
   #soughtHash = 0;
   /** A value had elements once. */
   #hadCollections = false;
+  /** The strings that have an entry, and the length of their names. */
+  #stringCount = 0;
+  #stringNameBytes = 0;
 
   constructor(options: KeysOptions) {
     this.#options = options;
@@ -141,6 +152,21 @@ export class Keys {
       keepCollection: (entry, rows) => options.keepCollection(this, entry, rows),
       evictCollection: (entry) => options.evictCollection(this, entry),
     });
+    this.paging = new KeyPaging({
+      entries,
+      blocks: this.blocks,
+      hash: options.hash,
+      cold: changes.cold,
+      isLive: () => options.isLive(this),
+      stored: (entry) => this.#stored(entry),
+      attach: ({ name, value, valueLength, type, expiry, version, id }) =>
+        this.load(name, value, valueLength, type, expiry, version, id),
+      detach: (entry, hash) => {
+        this.#unlink(entry, hash);
+        this.forget(entry);
+      },
+    });
+    this.orders = new KeyOrders(entries, this.paging);
     this.prefetch = new Prefetch({
       table: this.#table,
       entries: this.entries,
@@ -170,12 +196,30 @@ export class Keys {
 
   /** Memory that the keys take. */
   get usedBytes(): number {
-    return this.#slabs.usedBytes + this.entries.byteLength + this.large.usedBytes;
+    const coldKeysBytes = this.paging.cold.usedBytes;
+    return this.#slabs.usedBytes + this.entries.byteLength + this.large.usedBytes + coldKeysBytes;
   }
 
-  /** The part of `usedBytes` that stays when all values are left to live.db that may be. */
+  /** The part of `usedBytes` that stays when everything is left to live.db that may be. */
   get neededBytes(): number {
-    const { count, volatileCount } = this.orders;
+    return this.#withoutLongValuesBytes - this.leavableKeyBytes + this.paging.cold.usedBytes;
+  }
+
+  /** @internal The memory that strings may still free by becoming cold keys. */
+  get leavableKeyBytes(): number {
+    const { keptBytes = Infinity } = this.#options.changes.cold.keys ?? {};
+    const stringBytes = this.#stringNameBytes + this.blocks.shortBytes;
+    return Math.max(
+      0,
+      stringBytes + this.#stringCount * (keyOverheadBytes - coldKeyBytes) - keptBytes,
+    );
+  }
+
+  /** The memory of the keys that have an entry, without the values that may leave on their own. */
+  get #withoutLongValuesBytes(): number {
+    const { cold } = this.paging;
+    const count = this.orders.count - cold.count;
+    const volatileCount = this.orders.volatileCount - cold.byExpiry.length;
     const headsBytes = count * headBytes + volatileCount * expiryBytes;
     return this.blocks.neededBytes + headsBytes + this.large.usedBytes - this.leavableLargeBytes;
   }
@@ -185,16 +229,19 @@ export class Keys {
     return this.#options.changes.cold.readsElements ? this.large.leavableBytes : 0;
   }
 
-  /** The memory of the keys if all values were in memory. */
+  /** @internal The memory of the values that may leave it without their names. */
+  get leavableValueBytes(): number {
+    return this.blocks.longBytes - this.blocks.coldBytes + this.leavableLargeBytes;
+  }
+
+  /** The memory of the keys if nothing were cold. */
   get dataBytes(): number {
-    return (
-      this.neededBytes + this.blocks.longBytes + this.leavableLargeBytes + this.large.coldBytes
-    );
+    return this.#withoutLongValuesBytes + this.leavableValueBytes + this.coldBytes;
   }
 
   /** @internal The part of `dataBytes` that is only in live.db. */
   get coldBytes(): number {
-    return this.blocks.coldBytes + this.large.coldBytes;
+    return this.blocks.coldBytes + this.large.coldBytes + this.paging.dataBytes;
   }
 
   /** The part of `dataBytes` that the key takes, roughly. */
@@ -216,8 +263,25 @@ export class Keys {
 
   // ---------------------------------------------------------------------------- one key
 
-  /** -1 when there is no such key. */
+  /** -1 when there is no such key. It loads a cold key, and so may throw `ColdMiss`. */
   find(name: Uint8Array): number {
+    const entry = this.findInMemory(name);
+    if (entry >= 0 || this.paging.cold.count === 0) return entry;
+    const ids = this.paging.cold.matches(this.#soughtSlot, this.#soughtHash);
+    if (ids.length === 0) return -1;
+    this.paging.load(ids, 'named');
+    return this.findInMemory(name);
+  }
+
+  /** @internal The keys that `find` would have to load. */
+  coldIdsOfName(name: Uint8Array): readonly number[] {
+    const { cold } = this.paging;
+    if (cold.count === 0 || this.findInMemory(name) >= 0) return [];
+    return cold.matches(this.#soughtSlot, this.#soughtHash);
+  }
+
+  /** @internal -1 also for a cold key. */
+  findInMemory(name: Uint8Array): number {
     const likely = this.#seek(name);
     if (likely >= 0 && this.blocks.isNamed(likely, name)) return likely;
     return this.#table.find(this.#soughtSlot, this.#soughtHash, this.blocks, name);
@@ -245,16 +309,28 @@ export class Keys {
   // ---------------------------------------------------------------------------- slots
 
   countInSlot(slot: number): number {
-    return this.#table.count(slot);
+    return this.#table.count(slot) + this.paging.cold.countInSlot(slot);
   }
 
-  walkSlot(slot: number, onEntry: (entry: number) => boolean): void {
+  /** In any order, until the callback returns false. `limit`: it wants no more keys than these. */
+  walkSlot(slot: number, onEntry: (entry: number) => boolean, limit = Infinity): void {
+    const missingCount = limit - this.#table.count(slot);
+    if (missingCount > 0 && this.paging.cold.countInSlot(slot) > 0) {
+      this.paging.load(this.paging.cold.idsInSlot(slot, missingCount), 'scattered');
+    }
     this.#table.walk(slot, onEntry);
+  }
+
+  /** @internal Up to `limit`, in any order. It reads nothing. */
+  idsInSlot(slot: number, limit = Infinity): number[] {
+    const ids = this.paging.cold.idsInSlot(slot, limit);
+    this.#table.walk(slot, (entry) => ids.length < limit && ids.push(this.entries.id(entry)) > 0);
+    return ids;
   }
 
   /** The slots that have keys, ascending. */
   *usedSlots(): IterableIterator<number> {
-    for (let slot = 0; slot < slotCount; slot++) if (this.#table.count(slot) > 0) yield slot;
+    for (let slot = 0; slot < slotCount; slot++) if (this.countInSlot(slot) > 0) yield slot;
   }
 
   // ---------------------------------------------------------------------------- changes
@@ -269,15 +345,13 @@ export class Keys {
     id = version,
   ): number {
     const entry = this.#create(name, value, type, expiry, version, id);
+    this.orders.add(entry);
     this.#onChange(entry, 'created');
     this.#options.undo.push(new Insertion(this, entry));
     return entry;
   }
 
-  /**
-   * Adds a key from the file, at a start. When `value` is undefined it stays in the file, and has
-   * this length.
-   */
+  /** Adds a key from the file. When `value` is undefined it stays there, and has this length. */
   load(
     name: Uint8Array,
     value: Uint8Array | undefined,
@@ -288,12 +362,19 @@ export class Keys {
     id: number,
   ): number {
     const entry = this.#create(name, value ?? noBytes, type, expiry, version, id);
+    this.orders.addLoaded(entry);
     const flags = value === undefined ? inFileFlag | valueInFileFlag : inFileFlag;
     this.entries.setInfo(entry, (this.entries.info(entry) & ~valueChangedFlag) | flags);
     this.blocks.discount(this.entries.info(entry), this.entries.valueLength(entry));
     this.entries.setValueLength(entry, valueLength);
     this.blocks.count(entry);
     return entry;
+  }
+
+  /** @internal As `load`, for a string that stays cold. */
+  loadCold(key: StoredKey): void {
+    const { slot = keySlot(key.name), accesses } = this.#options;
+    this.paging.addCold(key, slot, accesses.ofNewKey);
   }
 
   /** Adds elements that the file has of the value, without reporting a change. */
@@ -482,6 +563,10 @@ export class Keys {
 
   /** Frees the memory of a removed key, or of an insertion that was undone. */
   forget(entry: number): void {
+    if (this.type(entry) === stringType) {
+      this.#stringCount -= 1;
+      this.#stringNameBytes -= this.blocks.view(entry).nameLength;
+    }
     this.blocks.discount(this.entries.info(entry), this.entries.valueLength(entry));
     this.blocks.free(this.entries.block(entry), this.entries.info(entry));
     this.entries.free(entry);
@@ -548,7 +633,10 @@ export class Keys {
     entries.setId(entry, id);
     entries.setVersion(entry, version);
     entries.setInfo(entry, this.#soughtSlot | (type << typeShift));
-    if (type !== stringType) this.#hadCollections = true;
+    if (type === stringType) {
+      this.#stringCount += 1;
+      this.#stringNameBytes += name.length;
+    } else this.#hadCollections = true;
     const { bytes, words } = this.blocks.make(entry, name.length + value.length);
     const { offset } = this.#slabs;
     words[offset >>> 2] = name.length;
@@ -559,13 +647,27 @@ export class Keys {
     this.blocks.count(entry);
     entries.setExpiry(entry, expiry);
     this.#table.add(this.#soughtSlot, this.#soughtHash, entry);
-    this.orders.add(entry);
     return entry;
   }
 
-  #unlink(entry: number): void {
+  /** Its name and value are views. */
+  #stored(entry: number): StoredKey {
+    const { entries, blocks } = this;
+    const { memory, start, nameLength } = blocks.view(entry);
+    return {
+      id: entries.id(entry),
+      type: this.type(entry),
+      version: entries.version(entry),
+      expiry: this.expiry(entry),
+      name: memory.bytes.subarray(start, start + nameLength),
+      value: blocks.isCold(entry) ? undefined : blocks.peekValue(entry),
+      valueLength: entries.valueLength(entry),
+    };
+  }
+
+  #unlink(entry: number, hash = this.#hashOf(entry)): void {
     this.prefetch.forgetEntries();
-    this.#table.remove(this.slot(entry), this.#hashOf(entry), entry);
+    this.#table.remove(this.slot(entry), hash, entry);
     this.orders.remove(entry);
   }
 

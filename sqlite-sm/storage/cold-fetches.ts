@@ -48,6 +48,7 @@ export class ColdFetches {
   #isRunningSteps = false;
   /** Counting the memory takes longer than a small read, so it is done once for many. */
   #hasReleased = false;
+  #failure: Error | undefined;
   #silentChecks = 0;
   #cancelCheck: (() => void) | undefined;
 
@@ -121,18 +122,23 @@ export class ColdFetches {
     for (const fetch of this.#running.keys()) this.#giveUp(fetch);
   }
 
+  /** Stops the machine, and has the owner's timers report the error that it returns. */
+  fail(error: unknown): Error {
+    const failure = this.#options.fail(error);
+    this.#failure = failure;
+    this.#options.timers.after(0, () => {
+      throw failure;
+    });
+    return failure;
+  }
+
   #keep(fetch: Fetch, data: ColdData, bytes: Buffer): void {
     // Without its pin, the data may have changed and been evicted again.
     if (!this.#running.has(fetch)) return;
-    const { databases, fail, timers } = this.#options;
     try {
-      if (fetch.databases === databases()) data.keep(bytes);
+      if (fetch.databases === this.#options.databases()) data.keep(bytes);
     } catch (error) {
-      const failure = fail(error);
-      // The owner's timers report it.
-      timers.after(0, () => {
-        throw failure;
-      });
+      if (error !== this.#failure) this.fail(error);
       return;
     }
     if (--fetch.left > 0) return;

@@ -1,6 +1,6 @@
 // Fetches data that a client is likely to read next, while it still handles its last reply.
 
-import { type ColdData, coldByteLength, type ElementRange } from '../base/cold-data.js';
+import { type ColdData, coldByteLength, type ElementRange, isKeyIds } from '../base/cold-data.js';
 import type { ColdFetches } from './cold-fetches.js';
 import { seekNumber } from './disk/element-pack.js';
 
@@ -79,6 +79,7 @@ function merged(pieces: readonly ColdData[]): ColdData[] {
 
 function follows({ rows }: ColdData, { rows: before }: ColdData): boolean {
   if (typeof rows === 'number' || typeof before === 'number') return false;
+  if (isKeyIds(rows) || isKeyIds(before)) return false;
   const gap = rows.from - before.to;
   return rows.collection === before.collection && gap >= 0 && gap <= gapMax;
 }

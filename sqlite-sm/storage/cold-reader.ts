@@ -1,17 +1,28 @@
 // Reads cold data for the running command, or interrupts a command that can wait for a fetch.
 
 import type { Buffer } from 'node:buffer';
-import { type ColdData, ColdMiss, type ColdReader, ColdSet } from '../base/cold-data.js';
+import {
+  type ColdData,
+  type ColdKeyOptions,
+  type ColdKeyReader,
+  ColdMiss,
+  type ColdReader,
+  ColdSet,
+  isKeyIds,
+  type ValueRows,
+} from '../base/cold-data.js';
 import { ColdFetches, type ColdFetchesOptions } from './cold-fetches.js';
 import { ColdPrefetches } from './cold-prefetches.js';
 import type { Disk } from './disk/disk.js';
 import { packElements } from './disk/element-pack.js';
+import { damagedKey, unpackKeys } from './disk/key-reader.js';
 import { damaged } from './disk/page-file.js';
 
 export interface DiskColdReaderOptions extends ColdFetchesOptions {
   /** False also while the state cannot be read. */
   readonly hasColdData: () => boolean;
   readonly isMemoryShort: () => boolean;
+  readonly coldKeys: ColdKeyOptions;
 }
 
 /** The peak memory of a reply for each byte that it reads: the value, objects and copies. */
@@ -23,6 +34,7 @@ export class BeyondMemoryError extends Error {}
 
 export class DiskColdReader implements ColdReader {
   readonly readsElements: boolean;
+  readonly keys: ColdKeyReader | undefined;
   readonly canFetch: boolean;
   readonly fetches: ColdFetches;
   /** The caller of the running command catches `ColdMiss`. */
@@ -36,6 +48,11 @@ export class DiskColdReader implements ColdReader {
   constructor(options: DiskColdReaderOptions) {
     this.#options = options;
     this.readsElements = options.disk.readElements !== undefined;
+    if (options.disk.readKeys !== undefined) {
+      // Also an error that the caller hides has to stop the replica.
+      const damage: ColdKeyReader['damage'] = (id, name) => this.fetches.fail(damagedKey(id, name));
+      this.keys = { ...options.coldKeys, unpack: unpackKeys, damage };
+    }
     this.canFetch = options.disk.fetchRows !== undefined;
     this.fetches = new ColdFetches(options);
     this.#prefetches = new ColdPrefetches(this.fetches);
@@ -62,8 +79,7 @@ export class DiskColdReader implements ColdReader {
     }
     // The check comes first, so that a single value of any size can be read.
     if (this.memoryLeft <= 0) throw new BeyondMemoryError();
-    const factor = typeof data.rows === 'number' ? stringMemoryFactor : elementMemoryFactor;
-    this.memoryLeft -= factor * data.byteLength;
+    this.memoryLeft -= memoryFactorOf(data) * data.byteLength;
     const { disk, clock, counts, onMemoryChange } = this.#options;
     onMemoryChange();
     const startMs = clock.monotonicMs();
@@ -88,7 +104,7 @@ export class DiskColdReader implements ColdReader {
     }
   }
 
-  readInOrder({ rows }: ColdData, done: (bytes: Buffer) => void): void {
+  readInOrder({ rows }: ColdData<ValueRows>, done: (bytes: Buffer) => void): void {
     const { disk, clock, counts } = this.#options;
     const startMs = clock.monotonicMs();
     disk.readInOrder!(rows, (bytes) => {
@@ -112,7 +128,13 @@ export class DiskColdReader implements ColdReader {
   }
 }
 
+function memoryFactorOf({ rows }: ColdData): number {
+  if (isKeyIds(rows)) return 1;
+  return typeof rows === 'number' ? stringMemoryFactor : elementMemoryFactor;
+}
+
 function readRows(disk: Disk, { rows, byteLength }: ColdData): Buffer {
+  if (isKeyIds(rows)) return disk.readKeys!(rows.keyIds);
   if (typeof rows === 'number') {
     const value = disk.readValue(rows);
     if (!(value instanceof Uint8Array)) throw damaged(`row ${rows} has no value`);

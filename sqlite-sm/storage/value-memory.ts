@@ -1,9 +1,10 @@
-// Which values stay in memory when not all of them fit.
+// Which data stays in memory when not all of it fits.
 //
-// All names and the largest collections are in memory, and other values while they fit.
-// Beyond that, those that were not used lately are left to live.db. The keys are visited in a
-// circle, and a value that was read since the last visit stays for another pass
-// (https://en.wikipedia.org/wiki/Page_replacement_algorithm#Clock).
+// Values that were not used lately are left to live.db. The keys are visited in a circle, and a
+// value that was read since the last visit stays for another pass
+// (https://en.wikipedia.org/wiki/Page_replacement_algorithm#Clock). When names and short values
+// take most of the memory, whole keys leave in the same way (memory/key-paging.ts). They go last,
+// because even a SET or an EXISTS of such a key has to read it.
 //
 // Only values that live.db has unchanged may be dropped. When there are none, the next write-back
 // begins. For long strings it begins earlier (`changedBytesMax`).
@@ -20,8 +21,8 @@ export class MemoryBudget {
   limitBytes: number;
   usedBytes = 0;
   /**
-   * The memory that stays in use when all values are left to the files that may be: names, and
-   * short values.
+   * The memory that stays in use when everything is left to the files that may be: the fingerprints
+   * of strings, the names of collections, and the values that cannot leave.
    */
   neededBytes = 0;
   /** The size of all keys and values, also of those that are left to the files. */
@@ -108,6 +109,16 @@ export interface ValueMemoryOptions {
  */
 const sliceMs = 2;
 const sliceEntries = 500;
+/**
+ * Slices grow to this length while memory exceeds its limit by up to `urgentShare` of it. A
+ * follower cannot slow the writers down, and evicting a small key takes as long as writing it.
+ */
+const urgentSliceMs = 20;
+const urgentShare = 1 / 16;
+/**
+ * Whole keys leave when the values that may leave alone take less than this share of the memory.
+ */
+const valueShareMin = 1 / 4;
 /** Applied between two looks at the memory. Each entry counts for some bytes more than it has. */
 const lookBytes = 64 * 1024;
 const entryBytes = 1024;
@@ -148,6 +159,9 @@ export class ValueMemory {
   /** The memory in use when a pass last found nothing to drop. */
   #stuckBytes = Number.NEGATIVE_INFINITY;
   #leavableLargeBytes = 0;
+  #leavableValueBytes = 0;
+  /** At a start: the entries before these, by database, were offered for eviction. */
+  #loadedEntries: number[] = [];
   /** Set by `distrustFile`. */
   #mayLeave: ((keys: Keys, entry: number) => boolean) | undefined;
 
@@ -227,6 +241,27 @@ export class ValueMemory {
     return this.#options.budget.isFull;
   }
 
+  /**
+   * At a start, keys stay cold once memory is full. Their fingerprints need room too, so the keys
+   * that were loaded first leave for them.
+   */
+  onLoadedRows(): void {
+    for (const [db, keys] of this.#options.databases().entries()) {
+      let entry = this.#loadedEntries[db] ?? 0;
+      while (entry < keys.entries.end && this.isFull() && this.#evictsKeysOf(keys)) {
+        const end = Math.min(entry + sliceEntries, keys.entries.end);
+        for (; entry < end; entry++) keys.paging.evict(entry);
+      }
+      this.#loadedEntries[db] = entry;
+    }
+  }
+
+  #evictsKeysOf(keys: Keys): boolean {
+    // With a damaged file, memory may have the only intact copy of a name.
+    if (this.#mayLeave !== undefined || keys.leavableKeyBytes === 0) return false;
+    return this.#leavableValueBytes < valueShareMin * this.#use.usedBytes;
+  }
+
   onApplied(payloadBytes: number): void {
     this.#appliedBytes += entryBytes + payloadBytes;
     const isLimited = this.#options.budget.dataLimitBytes < Number.POSITIVE_INFINITY;
@@ -264,6 +299,7 @@ export class ValueMemory {
     this.#options.budget.reclaimers.delete(this.#reclaim);
     this.#tell(noUse, 0);
     this.#mayLeave = undefined;
+    this.#loadedEntries = [];
   }
 
   get budget(): MemoryBudget {
@@ -281,11 +317,13 @@ export class ValueMemory {
     const use = { ...noUse, usedBytes: this.#indexBytes, neededBytes: this.#indexBytes };
     let coldBytes = 0;
     this.#leavableLargeBytes = 0;
+    this.#leavableValueBytes = 0;
     for (const keys of this.#options.databases()) {
       // This runs for every entry, and most databases have never had a key.
-      if (keys.entries.end === 0) continue;
+      if (keys.entries.end === 0 && keys.paging.cold.count === 0) continue;
       coldBytes += keys.coldBytes;
       this.#leavableLargeBytes += keys.leavableLargeBytes;
+      this.#leavableValueBytes += keys.leavableValueBytes;
       use.usedBytes += keys.usedBytes;
       use.neededBytes += keys.neededBytes;
       use.dataBytes += keys.dataBytes;
@@ -318,9 +356,11 @@ export class ValueMemory {
 
   #makeSpace(): void {
     const { clock, save, budget } = this.#options;
-    const endMs = clock.monotonicMs() + sliceMs;
+    const excessShare = budget.usedBytes / Math.max(budget.limitBytes, budget.neededBytes, 1) - 1;
+    const urgency = Math.min(1, excessShare / urgentShare);
+    const endMs = clock.monotonicMs() + Math.max(sliceMs, urgency * urgentSliceMs);
     do {
-      const isPassDone = this.#goOn();
+      const isPassDone = !this.#evictVisitors() && this.#goOn();
       this.#count();
       if (!budget.isFull) return;
       if (!isPassDone) continue;
@@ -335,17 +375,23 @@ export class ValueMemory {
     this.#later();
   }
 
+  #evictVisitors(): boolean {
+    return this.#options.databases().some(({ paging }) => paging.evictVisitors(sliceEntries));
+  }
+
   /** Visits some more entries. Returns whether a pass over all keys was completed. */
   #goOn(): boolean {
     const databases = this.#options.databases();
     const keys = databases[this.#db] as Keys;
     const { end } = keys.entries;
+    const evictsKeys = this.#evictsKeysOf(keys);
     for (let left = sliceEntries; left > 0 && this.#entry < end; left--, this.#entry++) {
       const entry = this.#entry;
       if (this.#mayLeave?.(keys, entry) === false) continue;
       // A free entry has the type 0.
       if (keys.type(entry) <= stringType) {
-        if (keys.blocks.leaveToFile(entry)) this.#needsAnotherPass = true;
+        const canLeave = evictsKeys ? keys.paging.evict(entry) : keys.blocks.leaveToFile(entry);
+        if (canLeave) this.#needsAnotherPass = true;
         continue;
       }
       const largeBytes = keys.large.usedBytes;

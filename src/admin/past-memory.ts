@@ -1,6 +1,5 @@
-// Bounds the memory of a replay. Names and the largest collections have to be in memory, but other
-// values are left to the scratch database. A server does that between two entries; a replay never
-// pauses by itself, so it has to wait for it.
+// Bounds the memory of a replay. Whatever may leave memory is left to the scratch database. A
+// server does that between two entries; a replay never pauses by itself, so it has to wait for it.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MemoryBudget, type SqliteStateMachine } from '../../sqlite-sm/internal.js';

@@ -4,12 +4,13 @@
 //   offer ──▶ offered ── take ──▶ taken by a thread ── finish ──▶ finished
 //                └── withdraw ──▶ withdrawn
 //
-// A slot's bytes hold the path of the file while it is offered, and the rows when it is finished.
+// A slot's bytes hold the path of the file and any ids of keys while it is offered, and the rows
+// when it is finished.
 // A read that fails or has a long result stays taken, and its thread sends a message instead. Only
 // the owner knows which slots it may offer again.
 
 import { crc32 } from 'node:zlib';
-import type { ColdRows } from '../../sqlite-sm/storage/disk/index.js';
+import { type ColdRows, isKeyIds } from '../../sqlite-sm/storage/disk/index.js';
 
 export const slotCount = 128;
 /** More than the longest path. Longer results travel in messages. */
@@ -34,6 +35,9 @@ const counterCount = 4;
 const requestNumbers = 5;
 /** In the place of the type code. */
 const stringCode = -1;
+const keysCode = -2;
+/** Where the ids of keys begin in a slot's bytes, behind the longest path. */
+const idsOffset = slotBytes / 2;
 
 export interface SlotMemory {
   readonly counters: Int32Array;
@@ -87,12 +91,9 @@ export class FetchSlots {
   /** Threads take the lowest rank first. A negative one is urgent. Call `wake` afterwards. */
   offer(slot: number, rank: number, path: string, rows: ColdRows): void {
     const { states, lengths, requests } = this.memory;
-    const numbers =
-      typeof rows === 'number'
-        ? [rank, stringCode, rows]
-        : [rank, rows.typeCode, rows.collection, rows.from, rows.to];
-    requests.set(numbers, slot * requestNumbers);
-    lengths[slot] = this.#bytes.write(path, slot * slotBytes, slotBytes);
+    requests.set([rank, ...requestOf(rows)], slot * requestNumbers);
+    lengths[slot] = this.#bytes.write(path, slot * slotBytes, idsOffset);
+    if (isKeyIds(rows)) this.#idsOf(slot).set(rows.keyIds);
     Atomics.store(states, slot, offered);
   }
 
@@ -179,6 +180,8 @@ export class FetchSlots {
     const at = slot * requestNumbers;
     const typeCode = requests[at + 1]!;
     if (typeCode === stringCode) return requests[at + 2]!;
+    if (typeCode === keysCode)
+      return { keyIds: [...this.#idsOf(slot).subarray(0, requests[at + 2])] };
     const collection = requests[at + 2]!;
     return { typeCode, collection, from: requests[at + 3]!, to: requests[at + 4]! };
   }
@@ -198,4 +201,18 @@ export class FetchSlots {
     if (Atomics.load(counters, finishedCounter) < countMin) return false;
     return Atomics.exchange(counters, reportFlag, 1) === 0;
   }
+
+  #idsOf(slot: number): Float64Array {
+    return new Float64Array(
+      this.memory.bytes,
+      slot * slotBytes + idsOffset,
+      (slotBytes - idsOffset) / 8,
+    );
+  }
+}
+
+function requestOf(rows: ColdRows): number[] {
+  if (typeof rows === 'number') return [stringCode, rows];
+  if (isKeyIds(rows)) return [keysCode, rows.keyIds.length];
+  return [rows.typeCode, rows.collection, rows.from, rows.to];
 }

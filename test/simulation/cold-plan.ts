@@ -1,4 +1,5 @@
-// Runs in which most values are only in live.db, and threads with slow disks fetch them.
+// Runs in which most values and keys are only in live.db, and threads with slow disks fetch them.
+// Fingerprints have four bits there (sim-process.ts), so that names collide.
 
 import type { MemoryPlan, Plan, PlanChanges } from './plan.js';
 

@@ -583,6 +583,7 @@ export class SimProcess {
       memory: this.#memory,
       listener: this.#listener,
       promptValueBytesMax: 10_000,
+      ...(fetcher !== undefined && { coldKeys: { fingerprintBits: 4, keptBytes: 0 } }),
       commands: [mistake, longCommand, fatalCommand],
       onCommandFailure: (error: unknown, name: string | undefined) => {
         if (name === mistake.name) return;

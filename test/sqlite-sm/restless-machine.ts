@@ -47,7 +47,8 @@ export async function compareWithPagedOut(
   entriesPerFault = 100,
 ): Promise<void> {
   const steady = openMachine(makeDirectory(), options);
-  const paged = new RestlessMachine(entries, { ...options, ...withMemory(1) });
+  const coldKeys = { fingerprintBits: 4, keptBytes: 0 };
+  const paged = new RestlessMachine(entries, { ...options, ...withMemory(1), coldKeys });
   for (const entry of entries) {
     assert.deepEqual(paged.apply(entry), repliesOf(steady, entry));
     assert.deepEqual(dueSoon(paged.machine, entry), dueSoon(steady, entry));

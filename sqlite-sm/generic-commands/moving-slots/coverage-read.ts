@@ -35,6 +35,7 @@ export function unpackCoverage(packed: Reply): CoveredReply {
 /** For SCAN, KEYS, RANDOMKEY and DBSIZE, outside the log. */
 export class CoverageRead extends SlicedRead {
   override readonly commandName: string;
+  override readonly mayMiss = true;
   readonly #read: Pick<SlicedRead, 'step'>;
   /** What the group has owned during the slices. Each change makes another list. */
   readonly #owned = new Set<readonly SlotRange[]>();

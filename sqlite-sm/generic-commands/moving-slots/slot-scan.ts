@@ -3,6 +3,7 @@
 
 import type { Buffer } from 'node:buffer';
 import type { Reply } from '../../../resp/internal.js';
+import { ColdMiss } from '../../base/cold-data.js';
 import { singleShardSlot, slotCount } from '../../base/slot.js';
 import { parseScanOptions } from '../../keyspace/command-api/scan-options.js';
 import { SlicedRead } from '../../keyspace/command-api/table.js';
@@ -11,6 +12,9 @@ import type { Keyspace } from '../../keyspace/keyspace.js';
 import { wantedNames } from '../scan.js';
 import { formatSlotCursor, positionCount, type SlotCursor } from './slot-cursor.js';
 import { SlotIndex } from './slot-index.js';
+
+/** A call that would return more cold keys ends earlier. */
+const loadedMax = 4096;
 
 export class SlotScan extends SlicedRead {
   override readonly commandName = 'scan';
@@ -37,17 +41,35 @@ export class SlotScan extends SlicedRead {
     let slot = onlySlot ?? this.#cursor.slot;
     let { position } = this.#cursor;
     if (!keyspace.ownedSlots.has(slot)) return null;
+    loadWholeSlots(keyspace, position === 0 ? slot : slot + 1, options.count);
     const rows: ScanRow[] = [];
     for (; slot < endSlot && keyspace.ownedSlots.has(slot); slot += 1, position = 0) {
       if (keyspace.keys.countInSlot(slot) === 0) continue;
       if (rows.length >= options.count) break;
-      const next = this.#scanSlot(keyspace, { slot, position }, rows, options.count);
+      const next = this.#scanUntilCold(keyspace, { slot, position }, rows, options.count);
       if (next === undefined && rows.length === 0) return undefined;
       position = next ?? position;
       if (position < positionCount) break;
     }
     const cursor = slot === endSlot ? '0' : formatSlotCursor({ slot, position });
     return [cursor, wantedNames(keyspace, rows, options)];
+  }
+
+  /** As `#scanSlot`. A call that has found keys ends before a slot that it would have to fetch. */
+  #scanUntilCold(
+    keyspace: Keyspace,
+    cursor: SlotCursor,
+    rows: ScanRow[],
+    limit: number,
+  ): number | undefined {
+    const { length } = rows;
+    try {
+      return this.#scanSlot(keyspace, cursor, rows, limit);
+    } catch (thrown) {
+      if (length === 0 || !(thrown instanceof ColdMiss)) throw thrown;
+      rows.length = length;
+      return undefined;
+    }
   }
 
   /** Fills `rows` up to `limit`. Returns the next position, or undefined for another slice. */
@@ -71,7 +93,7 @@ export class SlotScan extends SlicedRead {
     this.#index = index;
     if (!index.update()) return undefined;
     for (let from = position; from < positionCount; ) {
-      const { found, end } = index.read(from);
+      const { found, end } = index.read(from, Math.max(1, limit - rows.length));
       for (const [at, key] of found.entries()) {
         // A cursor cannot point between keys with the same position.
         if (rows.length >= limit && key.position !== found[at - 1]?.position) return key.position;
@@ -82,4 +104,18 @@ export class SlotScan extends SlicedRead {
     index.release();
     return positionCount;
   }
+}
+
+/** Loads the cold keys of the next slots with one fetch, as far as they fit into a call. */
+function loadWholeSlots({ keys, ownedSlots }: Keyspace, firstSlot: number, limit: number): void {
+  const { cold } = keys.paging;
+  if (cold.count === 0) return;
+  const ids: number[] = [];
+  let left = Math.min(limit, loadedMax);
+  for (let slot = firstSlot; slot < slotCount && ownedSlots.has(slot); slot++) {
+    left -= keys.countInSlot(slot);
+    if (left < 0) break;
+    if (cold.countInSlot(slot) > 0) ids.push(...cold.idsInSlot(slot, loadedMax));
+  }
+  keys.paging.load(ids, 'scattered');
 }

@@ -78,7 +78,7 @@ export class CollectionLoader {
 
   #findById(number: number): Place | undefined {
     for (const keys of this.#databases) {
-      const entry = keys.orders.findId(number);
+      const entry = keys.orders.findIdInMemory(number);
       if (entry < 0) continue;
       const isItsKey = keys.type(entry) !== stringType && keys.collection(entry) === number;
       return isItsKey ? { keys, entry } : undefined;

@@ -83,7 +83,9 @@ export class Sample {
   addKeys(): boolean {
     const { queue } = this;
     if (this.#walk !== undefined) this.#addBeginning(this.#walk);
-    for (let key = queue.first; key !== undefined && this.#steps < stepsMax; key = queue.first) {
+    while (this.#steps < stepsMax) {
+      const key = queue.first;
+      if (key === undefined) break;
       if (key.frozen?.isReady === false) return false;
       const isLeftOut = key.type === stringType && key.isCold;
       const value = isLeftOut ? undefined : key.value(this.#keyspace);
@@ -205,11 +207,11 @@ function findNamed({ databases }: Keyspace, named: readonly NamedKey[]): (Queued
     const keys = databases.all[db];
     if (keys === undefined) return [];
     const entry = keys.find(name);
-    return [entry < 0 ? undefined : new QueuedKey(keys, entry)];
+    return [entry < 0 ? undefined : new QueuedKey(keys, keys.entries.id(entry), entry)];
   });
 }
 
-/** As many keys as fill a sample even if their collections count for nothing. */
+/** As many keys as fill a sample even if collections and cold keys have no length. */
 function findRange({ databases }: Keyspace, number: number): QueuedKey[] {
   const total = databases.all.reduce((sum, { orders }) => sum + orders.count, 0);
   // It may begin before the first key, or that would hardly ever be among them.
@@ -218,13 +220,12 @@ function findRange({ databases }: Keyspace, number: number): QueuedKey[] {
   let steps = 0;
   const found: QueuedKey[] = [];
   for (const keys of databases.all) {
-    const { orders, entries } = keys;
-    if (rank < orders.count && steps < stepsMax) {
-      orders.walkById(entries.id(orders.at(rank)) - 1, (entry) => {
-        found.push(new QueuedKey(keys, entry));
-        steps += 1 + stepsOfString(keys.stringLength(entry));
-        return steps < stepsMax;
-      });
+    const { orders } = keys;
+    for (const { id, entry } of rank < orders.count ? orders.refsById(orders.idAt(rank) - 1) : []) {
+      if (steps >= stepsMax) return found;
+      const key = new QueuedKey(keys, id, entry);
+      found.push(key);
+      steps += 1 + stepsOfString(key.stringLength);
     }
     rank = Math.max(0, rank - orders.count);
   }

@@ -1,6 +1,7 @@
 // Compares live.db with the state in memory, a few thousand rows at a time and in a cycle: names,
 // types, expiry times, and all elements with their scores. Strings, and collections that have left
-// memory, are compared between replicas instead (state-samples.ts).
+// memory, are compared between replicas instead (state-samples.ts), which also loads and verifies
+// the cold keys.
 //
 // The two agree only right after a write-back. So memory is summed when a write-back begins and the
 // file when it is committed, which also covers keys that change all the time.
@@ -46,7 +47,7 @@ export class Scrubber {
   }
 
   #addKeys(keyspace: Keyspace, keys: Keys, step: Step): void {
-    keys.orders.walkById(this.#afterId, (entry) => {
+    keys.orders.walkInMemory(this.#afterId, (entry) => {
       const id = keys.entries.id(entry);
       const from = this.#resume?.id === id ? this.#resume.number : Number.NEGATIVE_INFINITY;
       let number = step.addKey(keyspace, keys, entry, from);

@@ -102,7 +102,8 @@ export class DocumentSource {
   /** The entry of a key that has the type, whether or not it has expired; otherwise -1. */
   find(key: Bytes): number {
     if (this.#isStaged(key)) return -1;
-    const entry = this.keys.find(bufferOf(key));
+    // Only strings are cold keys.
+    const entry = this.keys.findInMemory(bufferOf(key));
     return entry >= 0 && codeOf(this.keys.type(entry)) === this.#typeCode ? entry : -1;
   }
 

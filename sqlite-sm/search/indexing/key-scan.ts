@@ -33,7 +33,8 @@ export class KeyScan {
 
   /** From 0 to 1. */
   get progress(): number {
-    return Math.min(1, this.#visitedCount / Math.max(1, this.#source.keys.orders.count));
+    const { orders, paging } = this.#source.keys;
+    return Math.min(1, this.#visitedCount / Math.max(1, orders.count - paging.cold.count));
   }
 
   /** It will find a key that changes now. */
@@ -68,7 +69,7 @@ export class KeyScan {
     const lastId = source.keyspace.numbers.last;
     for (let afterId = 0, count = keysPerStep; count === keysPerStep && afterId < lastId; yield) {
       count = 0;
-      orders.walkById(afterId, (entry) => {
+      orders.walkInMemory(afterId, (entry) => {
         afterId = entries.id(entry);
         const key = source.keyOf(entry);
         if (key !== undefined && !this.#contents.has(source.factsOf(key, entry))) this.#note(key);

@@ -12,6 +12,22 @@ const visitedMax = 20_000;
 const removedMax = 200;
 const removedBytesMax = 4 * 1024 * 1024;
 
+/** The keys that the next `purgeSlots` deletes at most, with their databases. It reads nothing. */
+export function* nextPurged({ slotMoves, databases }: Keyspace): Iterable<[Keys, id: number]> {
+  const { purge } = slotMoves;
+  if (purge === undefined) return;
+  const isPurged = slotsIn(purge.slots);
+  let [visited, removed] = [0, 0];
+  for (const [at, keys] of databases.all.slice(purge.db).entries()) {
+    for (const { id, slot } of keys.orders.refsById(at === 0 ? purge.afterId : 0)) {
+      if (visited++ === visitedMax || removed === removedMax) return;
+      if (isPurged[slot] === 0) continue;
+      removed++;
+      yield [keys, id];
+    }
+  }
+}
+
 /** Returns how many keys it deleted. */
 export function purgeSlots(keyspace: Keyspace): number {
   const { slotMoves } = keyspace;
@@ -27,16 +43,17 @@ export function purgeSlots(keyspace: Keyspace): number {
     const keys = databases[db] as Keys;
     const found: number[] = [];
     let isWhole = true;
-    keys.orders.walkById(afterId, (entry) => {
+    for (const key of keys.orders.refsById(afterId)) {
       isWhole = visited < visitedMax && removed < removedMax && bytes < removedBytesMax;
-      if (!isWhole) return false;
+      if (!isWhole) break;
       visited++;
-      afterId = keys.entries.id(entry);
-      if (isPurged[keys.slot(entry)] === 0) return true;
+      afterId = key.id;
+      if (isPurged[key.slot] === 0) continue;
+      const entry = keys.orders.entryOf(key);
       removed++;
       bytes += keys.stringLength(entry);
-      return found.push(entry) > 0;
-    });
+      found.push(entry);
+    }
     for (const entry of found) keys.remove(entry);
     if (!isWhole) {
       slotMoves.goOnPurging(db, afterId);

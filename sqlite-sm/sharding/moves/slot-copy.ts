@@ -66,7 +66,7 @@ export class SlotCopy {
   /** Slots that are still to be visited. */
   readonly #slots: number[];
   /** Keys of the slot that is being visited, in one database after the other. */
-  #entries: { readonly db: number; readonly entries: readonly number[]; next: number }[] = [];
+  #ids: { readonly db: number; readonly ids: readonly number[]; next: number }[] = [];
   /** Keys that have changed since they were read, or were not read yet. */
   readonly #changed = new Map<string, NamedKey>();
   #long: LongKey | undefined;
@@ -106,7 +106,7 @@ export class SlotCopy {
 
   /** The first pass over all keys is done. Only changes are left. */
   get isRoundDone(): boolean {
-    return this.#slots.length === 0 && this.#entries.length === 0;
+    return this.#slots.length === 0 && this.#ids.length === 0;
   }
 
   /** Whether what is left has at most this size. */
@@ -123,7 +123,7 @@ export class SlotCopy {
 
   #sizeOf({ db, name }: NamedKey): number {
     const keys = this.#databases[db] as Keys;
-    const entry = keys.find(name);
+    const entry = keys.findInMemory(name);
     const transfer = this.#transferOf(db, name, entry);
     if (transfer !== undefined)
       return transfer.bytesLeft(this.#keyspace().collections.at(keys, entry));
@@ -166,13 +166,20 @@ export class SlotCopy {
   *following(bytesMax: number): Iterable<ColdData> {
     if (this.#long !== undefined) return;
     let [count, bytes] = [0, 0];
-    for (const [keys, entry] of this.#nextEntries()) {
-      if (bytes >= bytesMax || ++count > itemsMax) return;
-      if (entry < 0 || keys.type(entry) === 0) continue;
+    const coldIds = new Map<Keys, number[]>();
+    for (const [keys, id] of this.#nextIds()) {
+      if (bytes >= bytesMax || ++count > itemsMax) break;
+      const entry = keys.orders.findIdInMemory(id);
+      if (entry < 0) {
+        if (!coldIds.has(keys)) coldIds.set(keys, []);
+        if (keys.orders.isCold(id)) coldIds.get(keys)!.push(id);
+        continue;
+      }
       bytes += headBytes + sizeOf(keys, entry);
       const data = keys.blocks.coldData(entry);
       if (data !== undefined && count > 1) yield data;
     }
+    for (const [keys, ids] of coldIds) yield* keys.paging.dataOf(ids, 'scattered');
   }
 
   /** The last batch that `next` returned is for `slotMoveArgs.takeParts`. */
@@ -199,20 +206,19 @@ export class SlotCopy {
   // ---------------------------------------------------------------------------- inside
 
   /** In the order of `#nextPiece`. */
-  *#nextEntries(): Iterable<readonly [Keys, number]> {
-    for (const { db, entries, next } of this.#entries.toReversed()) {
-      for (let at = next; at < entries.length; at++) yield [this.#databases[db]!, entries[at]!];
+  *#nextIds(): Iterable<readonly [Keys, number]> {
+    for (const { db, ids, next } of this.#ids.toReversed()) {
+      for (let at = next; at < ids.length; at++) yield [this.#databases[db]!, ids[at]!];
     }
     const used = this.#databases.filter(({ orders }) => orders.count > 0).reverse();
     for (const slot of this.#slots.toReversed()) {
-      for (const keys of used) {
-        const entries: number[] = [];
-        keys.walkSlot(slot, (entry) => entries.push(entry) < itemsMax);
-        for (const entry of entries) yield [keys, entry];
-      }
+      for (const keys of used) for (const id of keys.idsInSlot(slot, itemsMax)) yield [keys, id];
     }
     for (const { db, name } of this.#changed.values()) {
-      yield [this.#databases[db]!, this.#databases[db]!.find(name)];
+      const keys = this.#databases[db]!;
+      const entry = keys.findInMemory(name);
+      if (entry >= 0) yield [keys, keys.entries.id(entry)];
+      else for (const id of keys.coldIdsOfName(name)) yield [keys, id];
     }
   }
 
@@ -232,20 +238,20 @@ export class SlotCopy {
     const rest = this.#restOfLong(bytesMax);
     if (rest !== undefined) return rest;
     for (;;) {
-      const list = this.#entries.at(-1);
+      const list = this.#ids.at(-1);
       if (list === undefined) {
         if (this.#visitNextSlot()) continue;
         return this.#nextChanged(bytesMax);
       }
-      const entry = list.entries[list.next];
-      if (entry === undefined) {
-        this.#entries.pop();
+      const id = list.ids[list.next];
+      if (id === undefined) {
+        this.#ids.pop();
         continue;
       }
       const keys = this.#databases[list.db] as Keys;
-      // The entry may be free now, or another key's: then that one has changed.
-      const isCopied = keys.type(entry) !== 0 && this.#isCopied[keys.slot(entry)] === 1;
-      const piece = isCopied ? this.#pieceOf(list.db, keys, entry, bytesMax) : undefined;
+      // A key that is gone has changed, and is sent as that.
+      const entry = keys.orders.findId(id);
+      const piece = entry < 0 ? undefined : this.#pieceOf(list.db, keys, entry, bytesMax);
       list.next += 1;
       if (piece !== undefined) return piece;
     }
@@ -257,9 +263,7 @@ export class SlotCopy {
     for (let db = 0; db < databaseCount; db++) {
       const keys = this.#databases[db] as Keys;
       if (keys.countInSlot(slot) === 0) continue;
-      const entries: number[] = [];
-      keys.walkSlot(slot, (entry) => entries.push(entry) > 0);
-      this.#entries.push({ db, entries, next: 0 });
+      this.#ids.push({ db, ids: keys.idsInSlot(slot), next: 0 });
     }
     return true;
   }

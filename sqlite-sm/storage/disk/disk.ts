@@ -19,7 +19,7 @@
 // `done` if that takes an error. Every later call throws, too.
 
 import type { Buffer } from 'node:buffer';
-import type { ColdRows, ElementRange } from '../../base/cold-data.js';
+import type { ElementRange, ValueRows } from '../../base/cold-data.js';
 import type { RecordPlace } from '../../base/command-codec.js';
 import type { Element } from '../../base/element.js';
 import type { SlotRange } from '../../base/slot-ranges.js';
@@ -158,6 +158,9 @@ export interface Disk {
   /** @internal As `readElements`, for some of them, as `packElements` returns them. */
   readRange?(range: ElementRange): Buffer;
 
+  /** @internal As `readValue`, for `unpackKeys`. Without it, all names stay in memory. */
+  readKeys?(ids: readonly number[]): Buffer;
+
   /** @internal Reads in other threads. Returns a function that cancels the rest. */
   readonly fetchRows?: ((fetch: RowFetch) => () => void) | undefined;
 
@@ -176,7 +179,7 @@ export interface Disk {
   sumKeys?(ids: Float64Array, done: (sum: number) => void): void;
 
   /** @internal Reads rows as of the calls so far. A disk with `fetchRows` has it. */
-  readInOrder?(rows: ColdRows, done: (bytes: Buffer) => void): void;
+  readInOrder?(rows: ValueRows, done: (bytes: Buffer) => void): void;
 
   /** The checksum of these rows (row-sums.ts), as of the calls so far. */
   sumRows?(ranges: readonly RowRange[], done: (sum: number) => void): void;

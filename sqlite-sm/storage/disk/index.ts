@@ -1,7 +1,7 @@
 // What the thread that has the databases needs. Through `../index.ts` it would load all commands
 // and Lua as well, which takes three times as long at every start.
 
-export type { ColdRows } from '../../base/cold-data.js';
+export { type ColdRows, isKeyIds } from '../../base/cold-data.js';
 export type { CopyProgress, MachineFiles, MachineTimers } from '../../base/effects.js';
 export { FatalMachineError } from '../../base/errors.js';
 export { Database } from '../database.js';

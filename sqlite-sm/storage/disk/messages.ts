@@ -9,7 +9,7 @@
 // Every other request has an answer of its own. `failed` may come at any time, and is the last
 // message.
 
-import type { ColdRows } from '../../base/cold-data.js';
+import type { ValueRows } from '../../base/cold-data.js';
 import type { StoredState, WriteBackHead } from './disk.js';
 import type { PackedError } from './error-codec.js';
 import type { RowRange } from './row-sums.js';
@@ -38,7 +38,7 @@ export type Question =
       readonly kind: 'readValues';
       readonly ids: Float64Array;
       /** @internal Instead of `ids`, for `Disk.readInOrder`. The kinds are a public type. */
-      readonly inOrder?: ColdRows;
+      readonly inOrder?: ValueRows;
     }
   | { readonly kind: 'sumKeys'; readonly ids: Float64Array }
   | { readonly kind: 'sumRows'; readonly ranges: readonly RowRange[] }

@@ -1,14 +1,16 @@
 // A connection that reads cold data while another thread writes live.db.
 
 import { Buffer } from 'node:buffer';
-import type { ColdRows } from '../../base/cold-data.js';
+import { type ColdRows, isKeyIds } from '../../base/cold-data.js';
 import { Database } from '../database.js';
 import { ElementReader } from './element-reader.js';
+import { KeyReader } from './key-reader.js';
 import { ValueReader } from './value-reader.js';
 
 export class ReadConnection {
   readonly values: ValueReader;
   readonly elements: ElementReader;
+  readonly #keys: KeyReader;
   readonly #database: Database;
 
   constructor(path: string) {
@@ -16,6 +18,7 @@ export class ReadConnection {
     try {
       this.values = new ValueReader(this.#database);
       this.elements = new ElementReader(this.#database);
+      this.#keys = new KeyReader(this.#database);
     } catch (error) {
       this.#database.close();
       throw error;
@@ -24,6 +27,7 @@ export class ReadConnection {
 
   /** For `ColdData.keep`. A string that was deleted since the fetch began has no bytes. */
   read(rows: ColdRows): Buffer {
+    if (isKeyIds(rows)) return this.#keys.read(rows.keyIds);
     if (typeof rows !== 'number') return this.elements.readRange(rows);
     const value = this.values.read(rows);
     return value instanceof Uint8Array ? value : Buffer.alloc(0);

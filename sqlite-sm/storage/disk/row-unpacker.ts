@@ -2,19 +2,12 @@
 
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
+import type { StoredKey } from '../../base/cold-data.js';
 import type { Element } from '../../base/element.js';
 import { expiresFlag, noValueFlag, rowByteLength, rowHeadBytes } from './row-codec.js';
 
-export interface LoadedRow {
-  readonly id: number;
+export interface LoadedRow extends StoredKey {
   readonly space: number;
-  readonly type: number;
-  readonly version: number;
-  readonly expiry: number | bigint | null;
-  readonly name: Buffer;
-  /** Undefined when it is only in the file. */
-  readonly value: Buffer | undefined;
-  readonly valueLength: number;
 }
 
 export interface LoadedElement extends Element {

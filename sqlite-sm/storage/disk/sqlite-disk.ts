@@ -6,7 +6,7 @@
 
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
-import type { ColdRows, ElementRange } from '../../base/cold-data.js';
+import type { ElementRange, ValueRows } from '../../base/cold-data.js';
 import type {
   CopyProgress,
   MachineClock,
@@ -234,7 +234,12 @@ export class SqliteDisk implements Disk {
   }
 
   /** @internal */
-  readInOrder(rows: ColdRows, done: (bytes: Buffer) => void): void {
+  readKeys(ids: readonly number[]): Buffer {
+    return this.#attempt(() => this.#store.keyReader.read(ids));
+  }
+
+  /** @internal */
+  readInOrder(rows: ValueRows, done: (bytes: Buffer) => void): void {
     const read = (): Buffer => {
       if (typeof rows !== 'number') return this.#store.elementReader.readRange(rows);
       const value = this.#store.readValue(rows);

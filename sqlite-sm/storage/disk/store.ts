@@ -13,6 +13,7 @@ import { ElementReader } from './element-reader.js';
 import { ElementRows } from './element-rows.js';
 import { ElementTables } from './element-tables.js';
 import { replaceOldIndexes } from './key-indexes.js';
+import { KeyReader } from './key-reader.js';
 import { KeyRows } from './key-rows.js';
 import { LiveDatabase } from './live-database.js';
 import { insertKind, isOfElements, rowByteLength } from './row-codec.js';
@@ -52,6 +53,8 @@ export class Store {
   readonly #elements: ElementTables;
   readonly dead: DeadRows;
   readonly elementReader: ElementReader;
+  /** @internal */
+  readonly keyReader: KeyReader;
   readonly #tables: StateTables;
   readonly #begin: WriteStatement;
   readonly #commit: WriteStatement;
@@ -85,6 +88,7 @@ export class Store {
     this.#begin = database.prepareWrite('BEGIN IMMEDIATE');
     this.#commit = database.prepareWrite('COMMIT');
     this.elementReader = new ElementReader(live.database);
+    this.keyReader = new KeyReader(live.database);
     this.#values = new ValueReader(database);
   }
 

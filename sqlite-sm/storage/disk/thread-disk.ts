@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { toBuffer } from '../../base/bytes.js';
-import type { ColdRows, ElementRange } from '../../base/cold-data.js';
+import { type ElementRange, isKeyIds, type ValueRows } from '../../base/cold-data.js';
 import type { Element } from '../../base/element.js';
 import { asFatal, FatalMachineError } from '../../base/errors.js';
 import { isDamage } from '../error-kinds.js';
@@ -153,6 +153,11 @@ export class ThreadDisk implements Disk {
     return this.#read('collection', range.collection, ({ elements }) => elements.readRange(range));
   }
 
+  /** @internal */
+  readKeys(keyIds: readonly number[]): Buffer {
+    return this.#read('key', keyIds[0]!, (reader) => reader.read({ keyIds }));
+  }
+
   #fetch(fetch: RowFetch): () => void {
     // The owner is about to hear of the failure.
     if (this.#status !== 'open') return () => {};
@@ -162,10 +167,9 @@ export class ThreadDisk implements Disk {
       let bytes = fetched;
       try {
         // The other thread may only have lacked memory or a file descriptor.
-        bytes ??=
-          typeof rows === 'number'
-            ? this.#read('row', rows, (reader) => reader.read(rows))
-            : this.readRange(rows);
+        if (typeof rows === 'number')
+          bytes ??= this.#read('row', rows, (reader) => reader.read(rows));
+        else bytes ??= isKeyIds(rows) ? this.readKeys(rows.keyIds) : this.readRange(rows);
       } catch (error) {
         return this.#options.onFatal(error as FatalMachineError);
       }
@@ -224,7 +228,7 @@ export class ThreadDisk implements Disk {
   }
 
   /** @internal */
-  readInOrder(rows: ColdRows, done: (bytes: Buffer) => void): void {
+  readInOrder(rows: ValueRows, done: (bytes: Buffer) => void): void {
     this.#assertOpen();
     this.#onReads.push(done);
     this.#port.post({ kind: 'readValues', ids: new Float64Array(0), inOrder: rows });

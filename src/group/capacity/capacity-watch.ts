@@ -80,6 +80,7 @@ export class CapacityWatch {
       memory: memoryBudget,
       voters: this.#voterMemory,
       lengthOf: (db, name) => machine.keys.stringLength(db, name),
+      lengthBoundOf: (db, name) => machine.keys.stringLengthBound(db, name),
       handingOver,
       flow: this.flow,
     });

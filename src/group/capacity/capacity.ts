@@ -48,6 +48,8 @@ export interface CapacityOptions {
   readonly voters: { readonly fullServer: number | undefined };
   /** The length of a string, as applied here; 0 when there is none. */
   readonly lengthOf: (db: number, name: Buffer) => number;
+  /** At least `lengthOf`, which may have to read the disk. */
+  readonly lengthBoundOf?: (db: number, name: Buffer) => number;
   readonly machine?: { readonly importState?: ImportState | undefined };
   /** Left out: no slots move. */
   readonly handingOver?: () => HandingOver;
@@ -122,7 +124,7 @@ export class Capacity {
   }
 
   refusalOf(command: Command, db: number, args: readonly Buffer[]): ErrorReply | undefined {
-    const { handingOver, lengthOf } = this.#options;
+    const { handingOver, lengthOf, lengthBoundOf = lengthOf } = this.#options;
     if (this.importRefusal && changesData(command, args)) return this.importRefusal;
     const { refusal } = this;
     if (refusal !== undefined && needsSpace(findSubcommand(command, args) ?? command)) {
@@ -134,8 +136,9 @@ export class Capacity {
     if (concernsAllKeys(command) && handingOver?.() === 'long') return handingOverReply;
     if (command.lengthAfter === undefined) return undefined;
     // A longer string could not be sent to a client.
-    const length = command.lengthAfter(args, lengthOf(db, args[1] as Buffer));
-    return length > defaultRequestLimits.commandBytesMax ? stringTooLong : undefined;
+    const isTooLong = (lengthBefore: typeof lengthOf): boolean =>
+      command.lengthAfter!(args, lengthBefore(db, args[1]!)) > defaultRequestLimits.commandBytesMax;
+    return isTooLong(lengthBoundOf) && isTooLong(lengthOf) ? stringTooLong : undefined;
   }
 
   /** Set while only an importer may write, and after a failback. */

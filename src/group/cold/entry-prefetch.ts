@@ -2,6 +2,9 @@
 //
 // Entries are applied in order, so all wait for the first one. The data of the others is fetched
 // meanwhile, and a series of cold writes costs about as much time as one.
+//
+// With cold keys, an entry is examined again when its turn comes: only the row of such a key says
+// whether it has a long value, and which keys are due depends on the entries before.
 
 import type { CommittedEntry } from '../../../raft/internal.js';
 import { coldByteLength, type SqliteStateMachine } from '../../../sqlite-sm/internal.js';
@@ -19,6 +22,8 @@ interface Fetch {
 /** Examining entries takes time, and their keys may be evicted before their turn. */
 const entriesAheadMax = 256;
 const examinedBytesMax = 256 * 1024;
+/** An entry that still lacks data after so many fetches reads the rest at once. */
+const roundsMax = 16;
 
 export class EntryPrefetch {
   readonly #machine: Machine;
@@ -27,6 +32,8 @@ export class EntryPrefetch {
   readonly #fetches: Fetch[] = [];
   #examinedIndex = 0;
   #byteLength = 0;
+  /** The next entry to be applied, and how often it may still be examined. */
+  #turn = { index: 0, rounds: 0 };
 
   constructor(machine: Machine, onReady: () => void) {
     this.#machine = machine;
@@ -39,14 +46,13 @@ export class EntryPrefetch {
     this.releaseApplied();
     // If the disk hangs, the entry blocks this thread, and the others elect a new leader.
     if (!cold.isFetchUseful || cold.isStalled) return true;
-    this.#examinedIndex = Math.max(this.#examinedIndex, appliedIndex);
-    if (this.#examinedIndex === appliedIndex) this.#examine(entryAt(appliedIndex + 1));
-    const first = this.#fetches[0];
-    if (first === undefined || first.isDone || first.index > appliedIndex + 1) return true;
+    if (!this.#waits(appliedIndex + 1) && !this.#beginsFetch(appliedIndex + 1, entryAt))
+      return true;
     for (let bytes = 0; bytes < examinedBytesMax && this.#byteLength < memoryShares.fetchBytes; ) {
       const entry = entryAt(this.#examinedIndex + 1);
       if (entry === undefined || entry.index > appliedIndex + entriesAheadMax) break;
-      this.#examine(entry);
+      const fetch = this.#examine(entry);
+      if (fetch !== undefined) this.#fetches.push(fetch);
       bytes += entry.payload.length;
     }
     return false;
@@ -60,20 +66,40 @@ export class EntryPrefetch {
     }
   }
 
-  #examine(entry: CommittedEntry | undefined): void {
-    if (entry === undefined) return;
+  /** The latest fetch of an entry is the first in the list. */
+  #waits(index: number): boolean {
+    const first = this.#fetches[0];
+    return first?.index === index && !first.isDone;
+  }
+
+  /** For the next entry to be applied. */
+  #beginsFetch(index: number, entryAt: (index: number) => CommittedEntry | undefined): boolean {
+    if (this.#turn.index !== index) {
+      const rounds = this.#machine.coldForecast.hasColdKeys
+        ? roundsMax
+        : Number(this.#examinedIndex < index);
+      this.#turn = { index, rounds };
+    }
+    const entry = this.#turn.rounds > 0 ? entryAt(index) : undefined;
+    if (entry === undefined) return false;
+    const fetch = this.#examine(entry);
+    this.#turn.rounds = fetch === undefined ? 0 : this.#turn.rounds - 1;
+    if (fetch !== undefined) this.#fetches.unshift(fetch);
+    return fetch !== undefined;
+  }
+
+  #examine({ index, kind, payload, stamp }: CommittedEntry): Fetch | undefined {
     const { cold, coldForecast } = this.#machine;
-    const { index, kind, payload } = entry;
-    this.#examinedIndex = index;
-    const needed = kind === 'command' ? coldForecast.ofRecords(payload) : [];
-    if (needed.length === 0) return;
+    this.#examinedIndex = Math.max(this.#examinedIndex, index);
+    const needed = kind === 'command' ? coldForecast.ofRecords(payload, stamp) : [];
+    if (needed.length === 0) return undefined;
     const done = (): void => {
       fetch.isDone = true;
       this.#onReady();
     };
     const release = cold.fetch(needed, done, true);
     const fetch: Fetch = { index, byteLength: coldByteLength(needed), release, isDone: false };
-    this.#fetches.push(fetch);
     this.#byteLength += fetch.byteLength;
+    return fetch;
   }
 }

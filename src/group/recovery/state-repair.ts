@@ -113,7 +113,7 @@ export class StateRepair implements FailureEvents {
     if (isOutOfSpace(error, this.#directory)) return this.#server.onFailed(error);
     this.#log.error({ reason: error.message }, 'live.db is damaged: the replica rebuilds it');
     distrustDatabase({ directory: this.#directory, files: machineFiles });
-    this.#parts!.usable.onDatabaseDamaged();
+    this.#parts!.usable.onDatabaseDamaged(error);
     this.#server.onFailed(error);
   }
 }

@@ -11,6 +11,12 @@ import {
   snapshotBytes,
   verifySnapshot,
 } from '../../../raft/internal.js';
+import {
+  hasWrongName,
+  snapshotPath,
+  type WrongName,
+  wrongNameOf,
+} from '../../../sqlite-sm/internal.js';
 import { checkInThread } from '../../disk/index.js';
 import type { StartProgress } from './start-progress.js';
 
@@ -18,6 +24,12 @@ import type { StartProgress } from './start-progress.js';
 const failuresMax = 3;
 /** By snapshot id. It outlives the replica, which is restarted after each failure. */
 const failures = new Map<string, number>();
+/**
+ * The damaged names that were found in cold keys, for as long. No check of a snapshot would notice
+ * one that was copied into it, and the key would be missing after the rebuild.
+ */
+const wrongNames: WrongName[] = [];
+const wrongNamesMax = 100;
 
 export class UsableSnapshots {
   readonly #store: SnapshotStore;
@@ -93,7 +105,9 @@ export class UsableSnapshots {
     return Math.min(index + 1, lastIndex);
   }
 
-  onDatabaseDamaged(): void {
+  onDatabaseDamaged(error: Error): void {
+    const wrongName = wrongNameOf(error);
+    if (wrongName !== undefined && wrongNames.push(wrongName) > wrongNamesMax) wrongNames.shift();
     const id = this.restored?.manifest.snapshotId;
     if (id !== undefined) failures.set(id, (failures.get(id) ?? 0) + 1);
   }
@@ -114,7 +128,10 @@ export class UsableSnapshots {
       );
       if (error !== undefined) return error.message;
       progress?.report('checking the database of a snapshot');
-      return (await checkInThread(snapshot.path)).damage;
+      const { damage, failure } = await checkInThread(snapshot.path);
+      if (damage !== undefined || failure !== undefined) return damage;
+      const wrong = wrongNames.find((each) => hasWrongName(snapshotPath(snapshot.path), each));
+      return wrong && `key ${wrong.id} has a damaged name`;
     } finally {
       release();
     }

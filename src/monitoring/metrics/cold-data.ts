@@ -17,7 +17,7 @@ export const coldDataMetrics: readonly Metric[] = [
   {
     name: 'cold_reads',
     isCounter: true,
-    meaning: 'Values and parts of streams that were read from disk since the start',
+    meaning: 'Keys, values and parts of collections that were read from disk since the start',
     read: ({ process }) => process.cold?.reads,
   },
   {

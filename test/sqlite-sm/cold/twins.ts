@@ -30,6 +30,8 @@ import { readFetching } from './stream-fixture.js';
 
 export const keys = ['{t}a', '{t}b'];
 
+const coldKeys = { fingerprintBits: 4, keptBytes: 0 };
+
 class Twins {
   readonly hot = openMachine(makeDirectory());
   readonly memory = new MemoryBudget(1);
@@ -56,7 +58,7 @@ class Twins {
 
   #open(directory: string): SteppedMachine {
     const fetcher = new SteppedFetcher((step) => this.#fetchSteps.push(step));
-    const stepped = new SteppedMachine(directory, { memory: this.memory }, fetcher);
+    const stepped = new SteppedMachine(directory, { memory: this.memory, coldKeys }, fetcher);
     let isLoaded = false;
     stepped.machine.load((error) => {
       assert.ifError(error);
@@ -152,7 +154,7 @@ export function compareTwins(
     for (let steps = random.below(30); steps > 0; steps--) twins.step();
     if (random.below(100) === 0) twins.restart();
     if (i % 50 < 49) continue;
-    twins.compare(({ audit }) => [audit.digest(), audit.quickSample()]);
+    twins.compare(({ audit }) => [audit.digest(), audit.quickSample()!.hash]);
     twins.read(['memory|usage', '', keys[0]!, 'SAMPLES', '0']);
     twins.read(['debug|digest-value', '', ...keys]);
   }

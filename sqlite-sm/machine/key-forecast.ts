@@ -1,0 +1,68 @@
+// Predicts which cold keys an internal command is going to load. Such commands name no keys.
+
+import type { Buffer } from 'node:buffer';
+import { dueKeysMax } from '../apply/internal-commands/expire-due.js';
+import type { ColdData } from '../base/cold-data.js';
+import { passedKeysMax } from '../feeds/initial-scan.js';
+import { dueKeys } from '../keyspace/due-keys.js';
+import type { Keyspace } from '../keyspace/keyspace.js';
+import type { Keys } from '../memory/keys.js';
+import { nextPurged } from '../sharding/moves/purge-slots.js';
+
+export interface ForecastCommand {
+  readonly name: string;
+  readonly db: number;
+  readonly args: readonly Buffer[];
+  /** Of its entry. */
+  readonly stampMs: number;
+}
+
+/** An id and a version, as `holt|evict` has them. */
+const victimBytes = 16;
+
+export function* coldKeysOf(keyspace: Keyspace, command: ForecastCommand): Iterable<ColdData> {
+  const { all } = keyspace.databases;
+  const { name, db, args, stampMs } = command;
+  if (name === 'holt|expire-due') {
+    for (const keys of all) {
+      const due = dueKeys(keyspace, keys, stampMs, dueKeysMax);
+      yield* coldAmong(
+        keys,
+        due.map(({ id }) => id),
+      );
+    }
+  } else if (name === 'holt|evict') {
+    const victims = args[1]!;
+    const length = Math.floor(victims.length / victimBytes);
+    yield* coldAmong(
+      all[db]!,
+      Array.from({ length }, (_, at) => victims.readDoubleLE(at * victimBytes)),
+    );
+  } else if (name === 'holt|purge-slots') {
+    const purged = [...nextPurged(keyspace)];
+    for (const keys of new Set(purged.map(([keys]) => keys))) {
+      yield* coldAmong(
+        keys,
+        purged.flatMap(([each, id]) => (each === keys ? id : [])),
+      );
+    }
+  } else if (name === 'holt|feed-scan') {
+    const feed = keyspace.feeds.find(String(args[1]));
+    const scan = feed?.progress.scans[0];
+    if (feed === undefined || scan === undefined) return;
+    const { orders, paging } = all[feed.definition.db]!;
+    const ids: number[] = [];
+    for (const { id } of orders.refsById(scan.afterId)) if (ids.push(id) > passedKeysMax()) break;
+    yield* paging.dataOf(
+      ids.filter((id) => orders.isCold(id)),
+      'adjacent',
+    );
+  }
+}
+
+function coldAmong({ orders, paging }: Keys, ids: readonly number[]): ColdData[] {
+  return paging.dataOf(
+    ids.filter((id) => orders.isCold(id)),
+    'scattered',
+  );
+}
