@@ -14,6 +14,7 @@ import type { DrawnNumbers } from '../base/drawn-numbers.js';
 import { firstSingleShardDatabase, singleShardSlot, slotCount } from '../base/slot.js';
 import { stringType } from '../base/type-codes.js';
 import type { AccessClock } from '../memory/access-clock.js';
+import { isPageable } from '../memory/key-paging.js';
 import type { KeyListeners } from '../memory/keys.js';
 import { type ChangeLog, Keys, type KeysOptions } from '../memory/keys.js';
 import type { NameHash } from '../memory/name-hash.js';
@@ -87,7 +88,7 @@ export class Databases {
       assert(keys !== undefined, 'A row that was loaded is of no database');
       const { name, value, valueLength, type, expiry, version, id } = row;
       const staysCold = keys.paging.cold.count > 0 || (isMemoryFull && keys.leavableKeyBytes > 0);
-      if (staysCold && type === stringType) return keys.loadCold(row);
+      if (staysCold && isPageable(type, name.length)) return keys.loadCold(row);
       const entry = keys.load(name, value, valueLength, type, expiry, version, id);
       if (type !== stringType) this.#loader.add(keys, entry);
     });

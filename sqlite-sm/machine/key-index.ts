@@ -7,6 +7,7 @@ import type { SlotRange } from '../base/slot-ranges.js';
 import type { Work } from '../base/work.js';
 import type { Collection } from '../keyspace/containers/collection-type.js';
 import type { KeyContents } from '../keyspace/databases.js';
+import type { Keyspace } from '../keyspace/keyspace.js';
 import { type Stream, streamType } from '../types/stream/stream.js';
 import type { LiveState } from './live-state.js';
 
@@ -110,9 +111,7 @@ export class KeyIndex {
 
   /** The type and size of a key's value, as applied. */
   contentsOf(db: number, name: Buffer): KeyContents | undefined {
-    return this.#state.isIncomplete
-      ? undefined
-      : this.#state.keyspace.databases.contentsIn(db, name);
+    return this.#look(({ databases }) => databases.contentsIn(db, name));
   }
 
   /** The oldest delivery time that XREADGROUP CLAIM would find in a consumer group. */
@@ -133,6 +132,17 @@ export class KeyIndex {
 
   /** The length of a string as applied; 0 when there is no such key. */
   stringLength(db: number, name: Buffer): number {
-    return this.#state.isIncomplete ? 0 : this.#state.keyspace.databases.lengthIn(db, name);
+    return this.#look(({ databases }) => databases.lengthIn(db, name)) ?? 0;
+  }
+
+  /** Undefined while the keys are incomplete, and if a damaged one has just stopped the replica. */
+  #look<Result>(look: (keyspace: Keyspace) => Result): Result | undefined {
+    if (this.#state.isIncomplete) return undefined;
+    try {
+      return look(this.#state.keyspace);
+    } catch (error) {
+      if (this.#state.hasFailed && this.#state.cold.canFetch) return undefined;
+      throw error;
+    }
   }
 }

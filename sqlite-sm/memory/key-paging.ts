@@ -62,6 +62,14 @@ export const keyOverheadBytes = headBytes + nameLengthBytes + tableBytes;
 /** Earlier ones leave like all other keys. */
 const visitorsMax = 32 * 1024;
 
+/** Longer names stay in memory, because a walk loads thousands of keys without knowing their size. */
+const nameBytesMax = 1024;
+
+/** Whether such a key may become cold. */
+export function isPageable(type: number, nameLength: number): boolean {
+  return type === stringType && nameLength <= nameBytesMax;
+}
+
 export class KeyPaging {
   readonly cold: ColdKeys;
   /** What the cold keys would take in memory. */
@@ -81,11 +89,12 @@ export class KeyPaging {
 
   // ---------------------------------------------------------------------------- leaving memory
 
-  /** As `Blocks.leaveToFile`, for the whole key. Nobody may be using its entry. */
+  /** As `Blocks.leaveToFile`, for the whole key if that is pageable. Nobody may be using its entry. */
   evict(entry: number): boolean {
     const { entries, blocks } = this.#options;
-    const isString = ((entries.info(entry) >>> typeShift) & typeMask) === stringType;
-    if (!isString || !blocks.isEvictable(entry) || this.#isPinned(entries.id(entry))) return false;
+    if (!blocks.isEvictable(entry) || this.#isPinned(entries.id(entry))) return false;
+    const type = (entries.info(entry) >>> typeShift) & typeMask;
+    if (!isPageable(type, blocks.view(entry).nameLength)) return blocks.leaveToFile(entry);
     if (!blocks.takeUse(entry)) this.#evict(entry);
     return true;
   }

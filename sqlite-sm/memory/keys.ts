@@ -42,7 +42,7 @@ import {
 } from './entries.js';
 import { EntrySet } from './entry-set.js';
 import { KeyOrders } from './key-orders.js';
-import { KeyPaging, keyOverheadBytes } from './key-paging.js';
+import { isPageable, KeyPaging, keyOverheadBytes } from './key-paging.js';
 import { ChangeAgain, HeadBefore, Insertion, Removal } from './key-steps.js';
 import { LargeValues } from './large-values.js';
 import type { NameHash } from './name-hash.js';
@@ -136,9 +136,8 @@ export class Keys {
   #soughtHash = 0;
   /** A value had elements once. */
   #hadCollections = false;
-  /** The strings that have an entry, and the length of their names. */
-  #stringCount = 0;
-  #stringNameBytes = 0;
+  /** The memory that the pageable keys would free as cold keys, without their values. */
+  #pageableBytes = 0;
 
   constructor(options: KeysOptions) {
     this.#options = options;
@@ -208,11 +207,7 @@ export class Keys {
   /** @internal The memory that strings may still free by becoming cold keys. */
   get leavableKeyBytes(): number {
     const { keptBytes = Infinity } = this.#options.changes.cold.keys ?? {};
-    const stringBytes = this.#stringNameBytes + this.blocks.shortBytes;
-    return Math.max(
-      0,
-      stringBytes + this.#stringCount * (keyOverheadBytes - coldKeyBytes) - keptBytes,
-    );
+    return Math.max(0, this.#pageableBytes + this.blocks.shortBytes - keptBytes);
   }
 
   /** The memory of the keys that have an entry, without the values that may leave on their own. */
@@ -563,10 +558,7 @@ export class Keys {
 
   /** Frees the memory of a removed key, or of an insertion that was undone. */
   forget(entry: number): void {
-    if (this.type(entry) === stringType) {
-      this.#stringCount -= 1;
-      this.#stringNameBytes -= this.blocks.view(entry).nameLength;
-    }
+    this.#countPageable(this.type(entry), this.blocks.view(entry).nameLength, -1);
     this.blocks.discount(this.entries.info(entry), this.entries.valueLength(entry));
     this.blocks.free(this.entries.block(entry), this.entries.info(entry));
     this.entries.free(entry);
@@ -633,10 +625,8 @@ export class Keys {
     entries.setId(entry, id);
     entries.setVersion(entry, version);
     entries.setInfo(entry, this.#soughtSlot | (type << typeShift));
-    if (type === stringType) {
-      this.#stringCount += 1;
-      this.#stringNameBytes += name.length;
-    } else this.#hadCollections = true;
+    if (type !== stringType) this.#hadCollections = true;
+    this.#countPageable(type, name.length, 1);
     const { bytes, words } = this.blocks.make(entry, name.length + value.length);
     const { offset } = this.#slabs;
     words[offset >>> 2] = name.length;
@@ -648,6 +638,11 @@ export class Keys {
     entries.setExpiry(entry, expiry);
     this.#table.add(this.#soughtSlot, this.#soughtHash, entry);
     return entry;
+  }
+
+  #countPageable(type: number, nameLength: number, sign: 1 | -1): void {
+    if (!isPageable(type, nameLength)) return;
+    this.#pageableBytes += sign * (nameLength + keyOverheadBytes - coldKeyBytes);
   }
 
   /** Its name and value are views. */

@@ -50,6 +50,8 @@ export class SortedRows {
   readonly #starts: number[] = [];
   readonly #row = new Float64Array(columnsMax);
   #length = 0;
+  /** No row has a greater first column. Ids are mostly added in order, which needs no search. */
+  #greatest = Number.NEGATIVE_INFINITY;
 
   constructor(slabs: Slabs, columnCount: number) {
     assert(columnCount <= columnsMax, 'A row has too many columns');
@@ -69,10 +71,12 @@ export class SortedRows {
     row[2] = third;
     row[3] = fourth;
     this.#length++;
+    const isLast = first > this.#greatest;
+    if (isLast) this.#greatest = first;
     if (this.#runs.length === 0) return this.#appendRun();
-    const number = this.#runOf(first, second);
+    const number = isLast ? this.#runs.length - 1 : this.#runOf(first, second);
     const run = this.#runs[number]!;
-    const at = this.#placeIn(run, first, second);
+    const at = isLast ? run.count : this.#placeIn(run, first, second);
     this.#forgetStartsBehind(number);
     if (run.count < rowsMax && this.#fits(run)) return this.#insert(run, at);
     // Rows that come in order fill their runs completely.

@@ -49,8 +49,11 @@ export class DiskColdReader implements ColdReader {
     this.#options = options;
     this.readsElements = options.disk.readElements !== undefined;
     if (options.disk.readKeys !== undefined) {
-      // Also an error that the caller hides has to stop the replica.
-      const damage: ColdKeyReader['damage'] = (id, name) => this.fetches.fail(damagedKey(id, name));
+      const damage: ColdKeyReader['damage'] = (id, name) => {
+        const error = damagedKey(id, name);
+        // A server also finds keys outside commands, where nothing would report the error.
+        return this.canFetch ? this.fetches.fail(error) : options.fail(error);
+      };
       this.keys = { ...options.coldKeys, unpack: unpackKeys, damage };
     }
     this.canFetch = options.disk.fetchRows !== undefined;

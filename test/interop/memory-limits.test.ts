@@ -40,14 +40,17 @@ describe('A voter with less memory than its leader', () => {
     cluster?.dispose();
   });
 
-  /** Returns how many were taken before the first refusal, and that. */
+  /**
+   * Adds small sets, which cannot leave memory. Returns how many were taken before the first
+   * refusal, and that.
+   */
   async function fill(
     name: string,
   ): Promise<{ readonly taken: number; readonly refusal?: string }> {
     for (let at = 0; at < keyCount; at += batch) {
-      const sets = Array.from({ length: batch }, (_, i) => ['SET', `${name}:${at + i}`, 'value']);
+      const sets = Array.from({ length: batch }, (_, i) => ['SADD', `${name}:${at + i}`, 'value']);
       const answers = (await client.pipeline(sets)).map(String);
-      const refused = answers.findIndex((answer) => answer !== 'OK');
+      const refused = answers.findIndex((answer) => answer !== '1');
       if (refused >= 0) return { taken: at + refused, refusal: answers[refused]! };
     }
     return { taken: keyCount };
@@ -64,7 +67,7 @@ describe('A voter with less memory than its leader', () => {
     assert.match(refusal ?? `${taken} keys were taken`, outOfMemory);
     assert(taken > 10_000, `refused after ${taken} keys`);
     assert.match(String(await client.call('MSET', '{a}1', '1', '{a}2', '2')), outOfMemory);
-    assert.equal(await client.call('GET', 'key:1'), 'value');
+    assert.deepEqual(await client.call('SMEMBERS', 'key:1'), ['value']);
     assert.equal(await client.call('DEL', 'key:1'), 1);
     await cluster.converged();
     const log = leader.log;

@@ -79,14 +79,14 @@ export class KeyReader {
   }
 }
 
-function keyOf([id, name, type, version, time, valueLength, value]: Row): StoredKey | undefined {
+function keyOf([id, name, type, version, time, valueLength, short]: Row): StoredKey | undefined {
   if (!Buffer.isBuffer(name) || !isInteger(type) || !isInteger(version)) return undefined;
   const expiry = typeof time === 'string' && /^\d{16,19}$/.test(time) ? BigInt(time) : time;
   if (expiry !== null && typeof expiry !== 'bigint' && !isInteger(expiry)) return undefined;
   if (!isInteger(valueLength)) return undefined;
-  const head = { id, name, type, version, expiry, valueLength };
-  if (valueLength >= valueInFileBytesMin) return { ...head, value: undefined };
-  return Buffer.isBuffer(value) && value.length === valueLength ? { ...head, value } : undefined;
+  const value = Buffer.isBuffer(short) ? short : undefined;
+  if (valueLength < valueInFileBytesMin && value?.length !== valueLength) return undefined;
+  return { id, name, type, version, expiry, value, valueLength };
 }
 
 function isInteger(column: unknown): column is number {

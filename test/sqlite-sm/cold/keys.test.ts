@@ -64,6 +64,15 @@ describe('Keys whose names have left memory', () => {
     assert.equal(cold.memory.cold.reads, 0);
   });
 
+  it('do not include those with long names, whose values still leave', () => {
+    const name = 'n'.repeat(100_000);
+    const { neededBytes } = cold.memory;
+    cold.run('SET', name, 'v'.repeat(1000));
+    cold.evict();
+    assert(cold.memory.neededBytes > neededBytes + name.length);
+    assert.deepEqual([read('EXISTS', name).fetches, read('GET', name).fetches], [0, 1]);
+  });
+
   it('cost no read for a key that is missing or new', () => {
     for (const name of names(1000, count)) assert.equal(read('GET', name).reply, null);
     commit(...mset(1000, count));
