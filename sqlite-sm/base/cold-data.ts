@@ -31,6 +31,12 @@ export function isKeyIds(rows: ColdRows): rows is KeyIds {
   return typeof rows !== 'number' && 'keyIds' in rows;
 }
 
+/**
+ * The value of a cold key that is a collection begins with its f64 number and the u32 checksum of
+ * its elements. When it was read from live.db, the elements follow, for `unpackElements`.
+ */
+export const collectionHeadBytes = 12;
+
 /** A key as live.db has it. */
 export interface StoredKey {
   readonly id: number;

@@ -14,7 +14,7 @@ import type { DrawnNumbers } from '../base/drawn-numbers.js';
 import { firstSingleShardDatabase, singleShardSlot, slotCount } from '../base/slot.js';
 import { stringType } from '../base/type-codes.js';
 import type { AccessClock } from '../memory/access-clock.js';
-import { isPageable } from '../memory/key-paging.js';
+import { isPageableName } from '../memory/key-paging.js';
 import type { KeyListeners } from '../memory/keys.js';
 import { type ChangeLog, Keys, type KeysOptions } from '../memory/keys.js';
 import type { NameHash } from '../memory/name-hash.js';
@@ -80,18 +80,24 @@ export class Databases {
     this.#options.onReplace();
   }
 
-  /** Keys from the file, by rising id, and behind them the elements of collections. */
+  /** Keys from the file, by rising id, or the elements of keys that have come before. */
   loadRows(rows: Buffer, isMemoryFull = false): void {
     if (isOfElements(rows)) return this.#loader.loadElements(rows, isMemoryFull);
     unpackRows(rows, (row) => {
       const keys = this.all.find(({ space }) => space === row.space);
       assert(keys !== undefined, 'A row that was loaded is of no database');
       const { name, value, valueLength, type, expiry, version, id } = row;
-      const staysCold = keys.paging.cold.count > 0 || (isMemoryFull && keys.leavableKeyBytes > 0);
-      if (staysCold && isPageable(type, name.length)) return keys.loadCold(row);
+      // Once the first keys have left memory, there is no room for later ones.
+      const staysCold = keys.paging.cold.count > 0 && isPageableName(name.length);
+      if (staysCold && type === stringType) return keys.loadCold(row);
       const entry = keys.load(name, value, valueLength, type, expiry, version, id);
       if (type !== stringType) this.#loader.add(keys, entry);
     });
+  }
+
+  /** @internal Whether more of its elements may follow those that were loaded. */
+  isBeingLoaded(keys: Keys, entry: number): boolean {
+    return this.#loader.isLast(keys, entry);
   }
 
   /** Behind the last `loadRows`. */
@@ -271,6 +277,8 @@ export class Databases {
       keepCollection,
       evictCollection,
       isLive: (keys) => this.all.includes(keys),
+      headOfCollection: (keys, entry) => collections.cold.headOf(keys, entry),
+      loadCollection: (keys, entry, rows) => collections.cold.loadPacked(keys, entry, rows),
     });
   }
 }

@@ -17,7 +17,7 @@ export interface ForecastCommand {
   readonly stampMs: number;
 }
 
-/** An id and a version, as `holt|evict` has them. */
+/** An id and a version, as the commands that delete by id have them. */
 const victimBytes = 16;
 
 export function* coldKeysOf(keyspace: Keyspace, command: ForecastCommand): Iterable<ColdData> {
@@ -31,8 +31,8 @@ export function* coldKeysOf(keyspace: Keyspace, command: ForecastCommand): Itera
         due.map(({ id }) => id),
       );
     }
-  } else if (name === 'holt|evict') {
-    const victims = args[1]!;
+  } else if (name === 'holt|evict' || name === 'holt|delete-documents') {
+    const victims = args.at(-1)!;
     const length = Math.floor(victims.length / victimBytes);
     yield* coldAmong(
       all[db]!,

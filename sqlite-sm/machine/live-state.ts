@@ -244,7 +244,7 @@ export class LiveState {
 
   #loadRows({ databases }: Keyspace, rows: Buffer): void {
     databases.loadRows(rows, this.valueMemory.isFull());
-    this.valueMemory.onLoadedRows();
+    this.valueMemory.onLoadedRows((keys, entry) => databases.isBeingLoaded(keys, entry));
   }
 
   #load(done: FileDone): void {

@@ -23,6 +23,7 @@ import {
   type Entries,
   inFileFlag,
   largeFlag,
+  smallCollectionBytesMax,
   typeMask,
   typeShift,
   usedFlag,
@@ -65,6 +66,11 @@ export class Blocks {
   #longBytes = 0;
   /** The bytes of the strings that leave memory only with their names. */
   #shortBytes = 0;
+  /**
+   * @internal The collections that can leave with their names, and what they have besides long
+   * values.
+   */
+  readonly smallCollections = { count: 0, byteLength: 0 };
   /** How often each entry is pinned (base/cold-data.ts). */
   readonly #pins = new Map<number, number>();
 
@@ -362,10 +368,8 @@ export class Blocks {
   count(entry: number): void {
     const info = this.#entries.info(entry);
     const valueLength = this.#entries.valueLength(entry);
-    if (valueLength < valueInFileBytesMin) {
-      if (isString(info)) this.#shortBytes += valueLength;
-      return;
-    }
+    this.#countShort(info, valueLength, 1);
+    if (valueLength < valueInFileBytesMin) return;
     this.#leavableBytes += this.#leavable(info, valueLength);
     this.#longBytes += this.#long(info, valueLength);
   }
@@ -375,12 +379,20 @@ export class Blocks {
    * the old value.
    */
   discount(info: number, valueLength: number): void {
-    if (valueLength < valueInFileBytesMin) {
-      if (isString(info)) this.#shortBytes -= valueLength;
-      return;
-    }
+    this.#countShort(info, valueLength, -1);
+    if (valueLength < valueInFileBytesMin) return;
     this.#leavableBytes -= this.#leavable(info, valueLength);
     this.#longBytes -= this.#long(info, valueLength);
+  }
+
+  #countShort(info: number, valueLength: number, sign: 1 | -1): void {
+    const isShort = valueLength < valueInFileBytesMin;
+    if (isString(info)) {
+      if (isShort) this.#shortBytes += sign * valueLength;
+    } else if (isSmallCollection(valueLength)) {
+      this.smallCollections.count += sign;
+      this.smallCollections.byteLength += sign * (isShort ? valueLength : numberBytes);
+    }
   }
 
   /** Bytes of a value that may be left to live.db, now or when that has it. */
@@ -399,6 +411,11 @@ export class Blocks {
     const entries = this.#entries;
     return this.#slabs.locate(entries.block(entry), (entries.info(entry) & largeFlag) !== 0);
   }
+}
+
+/** A value with nothing but its number has its elements elsewhere. */
+export function isSmallCollection(valueLength: number): boolean {
+  return valueLength > numberBytes && valueLength <= smallCollectionBytesMax;
 }
 
 function isString(info: number): boolean {

@@ -18,8 +18,10 @@ export const coldKeyBytes = 18;
 export interface ColdKey {
   readonly id: number;
   readonly slot: number;
-  /** Of its row. */
+  /** Of its row and elements, in 24 bits. */
   readonly checksum: number;
+  /** The memory that a collection has taken; 0 for a string, whose row says it. */
+  readonly collectionBytes: number;
   /** As in its head (entries.ts). */
   readonly access: number;
   /** Two bits of its head that live.db does not have. */
@@ -28,6 +30,7 @@ export interface ColdKey {
 
 const accessColumn = 3;
 const hashCount = 2 ** 32;
+const checksumCount = 2 ** 24;
 const slabsOptions = { firstSlabBytes: 1024, firstSlabBlocks: 4, growth: 4, keepsLast: true };
 
 export class ColdKeys {
@@ -40,6 +43,7 @@ export class ColdKeys {
   #slotCounts: Uint32Array | undefined;
   readonly #droppedBits: number;
   count = 0;
+  collectionCount = 0;
 
   constructor(fingerprintBits: number) {
     this.#droppedBits = 32 - fingerprintBits;
@@ -50,22 +54,30 @@ export class ColdKeys {
   }
 
   /** `expiryMs`: 0 if the key does not expire. */
-  add({ id, slot, checksum, access, marks }: ColdKey, hash: number, expiryMs: number): void {
+  add(key: ColdKey, hash: number, expiryMs: number): void {
+    const { id, slot, checksum, collectionBytes, access, marks } = key;
     this.#byName.add(this.#placeOf(slot, hash), id);
-    this.#byId.add(id, marks * slotCount + slot, checksum, access);
+    this.#byId.add(
+      id,
+      marks * slotCount + slot,
+      collectionBytes * checksumCount + checksum,
+      access,
+    );
     if (expiryMs !== 0) this.byExpiry.add(expiryMs, id);
     this.#slotCounts ??= new Uint32Array(slotCount);
     this.#slotCounts[slot]! += 1;
     this.count += 1;
+    if (collectionBytes > 0) this.collectionCount += 1;
   }
 
   /** With the arguments of `add`. */
-  remove({ id, slot, marks }: ColdKey, hash: number, expiryMs: number): void {
+  remove({ id, slot, collectionBytes, marks }: ColdKey, hash: number, expiryMs: number): void {
     this.#byName.remove(this.#placeOf(slot, hash), id);
     this.#byId.remove(id, marks * slotCount + slot);
     if (expiryMs !== 0) this.byExpiry.remove(expiryMs, id);
     this.#slotCounts![slot]! -= 1;
     this.count -= 1;
+    if (collectionBytes > 0) this.collectionCount -= 1;
   }
 
   setAllAccesses(access: number): void {
@@ -118,7 +130,8 @@ function keyOf(row: Row): ColdKey {
   return {
     id: row[0]!,
     slot: row[1]! % slotCount,
-    checksum: row[2]!,
+    checksum: row[2]! % checksumCount,
+    collectionBytes: Math.floor(row[2]! / checksumCount),
     access: row[accessColumn]!,
     marks: Math.floor(row[1]! / slotCount),
   };

@@ -56,6 +56,9 @@ export type Expiry = number | bigint | null;
 /** Shorter values leave memory only with their names. */
 export const valueInFileBytesMin = 128;
 
+/** A packed collection of up to this length can leave memory with its name. */
+export const smallCollectionBytesMax = 1024;
+
 export const headBytes = 32;
 export const expiryBytes = 8;
 

@@ -169,8 +169,16 @@ export class KeyOrders {
         this.#paging.load(this.coldIds(key.id - 1, Math.min(count, loadedMax)), 'adjacent');
       }
       left -= 1;
-      if (!onEntry(this.entryInMemory(key))) return;
+      const entry = this.entryInMemory(key);
+      // The keys of a database that was flushed cannot be loaded any more.
+      if (entry < 0 || !onEntry(entry)) return;
     }
+  }
+
+  /** As `walkById`, but it may leave out strings. */
+  walkCollections(afterId: number, onEntry: (entry: number) => boolean): void {
+    if (this.#cold.collectionCount === 0) this.walkInMemory(afterId, onEntry);
+    else this.walkById(afterId, onEntry);
   }
 
   /** As `walkById`, without the cold keys. The callback must not load any. */

@@ -2,19 +2,25 @@
 //
 //   entry ── evict ──▶ cold key (cold-keys.ts) ── load ──▶ another entry
 //
-// A key is either in memory or cold, and only a string that live.db has unchanged may become cold.
-// It comes back as at a start: with a short value, and without a long one. Neither step is a change
-// of the key, so nobody is told, and nothing is undone. Code that remembers a key beyond the
-// running command therefore keeps its id, and not only its entry.
+// A key is either in memory or cold. Only a string or a small collection that live.db has unchanged
+// may become cold. A collection comes back with its elements, and a string with its value unless
+// that is long. Neither step is a change of the key, so nobody is told, and nothing is undone. Code
+// that remembers a key beyond the running command therefore keeps its id, and not only its entry.
 //
 // A checksum of the row stays in memory. Without it, a damaged name would look like another name
 // with the same fingerprint, and the key would seem to be missing.
 
 import type { Buffer } from 'node:buffer';
 import { ChurnMap } from '../base/churn-map.js';
-import type { ColdData, ColdKeyReader, ColdReader, StoredKey } from '../base/cold-data.js';
+import {
+  type ColdData,
+  type ColdKeyReader,
+  type ColdReader,
+  collectionHeadBytes,
+  type StoredKey,
+} from '../base/cold-data.js';
 import { stringType } from '../base/type-codes.js';
-import { type Blocks, nameLengthBytes } from './blocks.js';
+import { type Blocks, isSmallCollection, nameLengthBytes } from './blocks.js';
 import { type ColdKey, ColdKeys } from './cold-keys.js';
 import {
   type Entries,
@@ -37,7 +43,8 @@ export interface KeyPagingOptions {
   readonly cold: ColdReader;
   /** False once the database was flushed: its rows may be gone. */
   readonly isLive: () => boolean;
-  readonly stored: (entry: number) => StoredKey;
+  /** Undefined for a collection that is not packed. */
+  readonly stored: (entry: number) => StoredKey | undefined;
   /** Adds the key to memory, and returns its entry. */
   readonly attach: (key: StoredKey) => number;
   /** Frees the entry, without a change of its key. */
@@ -62,12 +69,13 @@ export const keyOverheadBytes = headBytes + nameLengthBytes + tableBytes;
 /** Earlier ones leave like all other keys. */
 const visitorsMax = 32 * 1024;
 
-/** Longer names stay in memory, because a walk loads thousands of keys without knowing their size. */
+/**
+ * Longer names stay in memory, because a walk loads thousands of keys without knowing their size.
+ */
 const nameBytesMax = 1024;
 
-/** Whether such a key may become cold. */
-export function isPageable(type: number, nameLength: number): boolean {
-  return type === stringType && nameLength <= nameBytesMax;
+export function isPageableName(nameLength: number): boolean {
+  return nameLength <= nameBytesMax;
 }
 
 export class KeyPaging {
@@ -89,14 +97,19 @@ export class KeyPaging {
 
   // ---------------------------------------------------------------------------- leaving memory
 
-  /** As `Blocks.leaveToFile`, for the whole key if that is pageable. Nobody may be using its entry. */
+  /** As `Blocks.leaveToFile`, for the whole key. Nobody may be using its entry. */
   evict(entry: number): boolean {
     const { entries, blocks } = this.#options;
     if (!blocks.isEvictable(entry) || this.#isPinned(entries.id(entry))) return false;
-    const type = (entries.info(entry) >>> typeShift) & typeMask;
-    if (!isPageable(type, blocks.view(entry).nameLength)) return blocks.leaveToFile(entry);
-    if (!blocks.takeUse(entry)) this.#evict(entry);
-    return true;
+    return this.#isPageable(entry) && (blocks.takeUse(entry) || this.#evict(entry));
+  }
+
+  #isPageable(entry: number): boolean {
+    const { entries, blocks } = this.#options;
+    if (!isPageableName(blocks.view(entry).nameLength)) return false;
+    if (((entries.info(entry) >>> typeShift) & typeMask) === stringType) return true;
+    // The order of the keys with elements that expire has only entries.
+    return isSmallCollection(entries.valueLength(entry)) && entries.elementsDueMs(entry) === 0;
   }
 
   /**
@@ -124,19 +137,27 @@ export class KeyPaging {
     this.#add(key, slot, access, 0);
   }
 
-  #evict(entry: number): void {
+  #evict(entry: number): boolean {
     const { entries, stored, detach } = this.#options;
+    const key = stored(entry);
+    if (key === undefined) return false;
     const info = entries.info(entry);
     const marks = (info & writtenIntoFlag ? 1 : 0) | (info & textFlag ? 2 : 0);
-    detach(entry, this.#add(stored(entry), info & slotMask, entries.access(entry), marks));
+    detach(entry, this.#add(key, info & slotMask, entries.access(entry), marks));
+    return true;
   }
 
   /** Returns the hash of the name. */
   #add(key: StoredKey, slot: number, access: number, marks: number): number {
     const hash = this.#options.hash(key.name);
     const checksum = this.#checksumOf(key, hash);
-    this.cold.add({ id: key.id, slot, checksum, access, marks }, hash, Number(key.expiry ?? 0));
-    this.dataBytes += dataBytesOf(key);
+    const collectionBytes = key.type === stringType ? 0 : key.valueLength;
+    this.cold.add(
+      { id: key.id, slot, checksum, collectionBytes, access, marks },
+      hash,
+      Number(key.expiry ?? 0),
+    );
+    this.dataBytes += dataBytesOf(key, collectionBytes);
     this.lengthMax = Math.max(this.lengthMax, key.valueLength);
     return hash;
   }
@@ -157,12 +178,13 @@ export class KeyPaging {
   dataOf(ids: readonly number[], why: KeyLoad): ColdData[] {
     const pieces: ColdData[] = [];
     for (let at = 0; at < ids.length; at += keysPerPiece[why]) {
-      pieces.push(this.#pieceOf(ids.slice(at, at + keysPerPiece[why]), why));
+      pieces.push(this.pieceOf(ids.slice(at, at + keysPerPiece[why]), why));
     }
     return pieces;
   }
 
-  #pieceOf(keyIds: readonly number[], why: KeyLoad): ColdData {
+  /** As `dataOf`, for a few keys that one thread reads. */
+  pieceOf(keyIds: readonly number[], why: KeyLoad): ColdData {
     const pins = this.#pins;
     return {
       rows: { keyIds },
@@ -205,7 +227,7 @@ export class KeyPaging {
     }
     const entry = attach(row);
     this.cold.remove(key, hash, Number(row.expiry ?? 0));
-    this.dataBytes -= dataBytesOf(row);
+    this.dataBytes -= dataBytesOf(row, key.collectionBytes);
     const form = (key.marks & 1 ? writtenIntoFlag : 0) | (key.marks & 2 ? textFlag : 0);
     entries.setInfo(entry, entries.info(entry) | form | (why === 'named' ? usedFlag : 0));
     entries.setAccess(entry, key.access);
@@ -214,14 +236,23 @@ export class KeyPaging {
 
   /** It has 24 bits. A long value has a checksum of its own, in live.db. */
   #checksumOf({ type, version, expiry, value, valueLength }: StoredKey, nameHash: number): number {
+    const { hash } = this.#options;
     const isShort = valueLength < valueInFileBytesMin && value !== undefined;
-    const sum = mix(mix(nameHash, isShort ? this.#options.hash(value) : 0), valueLength);
+    const sum =
+      type === stringType
+        ? mix(mix(nameHash, isShort ? hash(value) : 0), valueLength)
+        : mix(nameHash, hash(value!.subarray(0, collectionHeadBytes)));
     return mix(mix(mix(sum, type), version), Number(expiry ?? 0)) >>> 8;
   }
 }
 
-function dataBytesOf({ name, valueLength, expiry }: StoredKey): number {
-  return keyOverheadBytes + name.length + valueLength + (expiry === null ? 0 : expiryBytes);
+function dataBytesOf({ name, valueLength, expiry }: StoredKey, collectionBytes: number): number {
+  return (
+    keyOverheadBytes +
+    name.length +
+    (collectionBytes || valueLength) +
+    (expiry === null ? 0 : expiryBytes)
+  );
 }
 
 /** Adds a whole number of up to 64 bits to a sum of 32 bits. */

@@ -4,15 +4,15 @@
 //                          │        └─▶ block: name and value (blocks.ts)
 //                          └─ orders: by id, by expiry (key-orders.ts)
 //
-// A string may also leave memory as a whole (key-paging.ts). Finding it then brings it back.
+// A key may also leave memory as a whole (key-paging.ts). Finding it then brings it back.
 //
 // Here keys are found, added, changed and removed. Every change is reported to two others before it
 // happens: `Undo`, which can undo it, and `ChangeLog`, which brings it to live.db.
 
 import { Buffer } from 'node:buffer';
 import { putBytes } from '../base/bytes.js';
-import type { ColdReader, StoredKey } from '../base/cold-data.js';
-import type { ElementChanges } from '../base/element.js';
+import { type ColdReader, collectionHeadBytes, type StoredKey } from '../base/cold-data.js';
+import { type ElementChanges, numberBytes } from '../base/element.js';
 import { assertFitsRow } from '../base/row-limit.js';
 import { keySlot, slotCount } from '../base/slot.js';
 import { codeOf, stringType } from '../base/type-codes.js';
@@ -42,7 +42,7 @@ import {
 } from './entries.js';
 import { EntrySet } from './entry-set.js';
 import { KeyOrders } from './key-orders.js';
-import { isPageable, KeyPaging, keyOverheadBytes } from './key-paging.js';
+import { isPageableName, KeyPaging, keyOverheadBytes } from './key-paging.js';
 import { ChangeAgain, HeadBefore, Insertion, Removal } from './key-steps.js';
 import { LargeValues } from './large-values.js';
 import type { NameHash } from './name-hash.js';
@@ -111,6 +111,10 @@ export interface KeysOptions {
   readonly evictCollection: (keys: Keys, entry: number) => void;
   /** @internal As in `KeyPagingOptions`. */
   readonly isLive: (keys: Keys) => boolean;
+  /** @internal As `ColdCollections.headOf`. */
+  readonly headOfCollection: (keys: Keys, entry: number) => Buffer | undefined;
+  /** @internal As `ColdCollections.loadPacked`. */
+  readonly loadCollection: (keys: Keys, entry: number, rows: Buffer) => void;
 }
 
 /** A block that is replaced and need not be kept. */
@@ -136,8 +140,11 @@ export class Keys {
   #soughtHash = 0;
   /** A value had elements once. */
   #hadCollections = false;
-  /** The memory that the pageable keys would free as cold keys, without their values. */
-  #pageableBytes = 0;
+  /** The memory that the strings would free as cold keys, without their values. */
+  #stringHeadBytes = 0;
+  /** The same for all collections, whatever their size, and their number. */
+  #collectionHeadBytes = 0;
+  #collectionCount = 0;
 
   constructor(options: KeysOptions) {
     this.#options = options;
@@ -158,8 +165,7 @@ export class Keys {
       cold: changes.cold,
       isLive: () => options.isLive(this),
       stored: (entry) => this.#stored(entry),
-      attach: ({ name, value, valueLength, type, expiry, version, id }) =>
-        this.load(name, value, valueLength, type, expiry, version, id),
+      attach: (key) => this.#attach(key),
       detach: (entry, hash) => {
         this.#unlink(entry, hash);
         this.forget(entry);
@@ -204,10 +210,20 @@ export class Keys {
     return this.#withoutLongValuesBytes - this.leavableKeyBytes + this.paging.cold.usedBytes;
   }
 
-  /** @internal The memory that strings may still free by becoming cold keys. */
+  /** @internal About the memory that may still be freed by making keys cold. */
   get leavableKeyBytes(): number {
     const { keptBytes = Infinity } = this.#options.changes.cold.keys ?? {};
-    return Math.max(0, this.#pageableBytes + this.blocks.shortBytes - keptBytes);
+    const stringBytes = this.#stringHeadBytes + this.blocks.shortBytes;
+    return Math.max(0, stringBytes + this.#smallCollectionBytes - keptBytes);
+  }
+
+  /** It takes the small ones to have names of the average length, and all expiring fields. */
+  get #smallCollectionBytes(): number {
+    const { count, byteLength } = this.blocks.smallCollections;
+    const pageableCount = count - this.orders.volatileHashCount;
+    if (pageableCount <= 0) return 0;
+    const bytesOfEach = this.#collectionHeadBytes / this.#collectionCount + byteLength / count;
+    return Math.floor(pageableCount * bytesOfEach);
   }
 
   /** The memory of the keys that have an entry, without the values that may leave on their own. */
@@ -641,13 +657,30 @@ export class Keys {
   }
 
   #countPageable(type: number, nameLength: number, sign: 1 | -1): void {
-    if (!isPageable(type, nameLength)) return;
-    this.#pageableBytes += sign * (nameLength + keyOverheadBytes - coldKeyBytes);
+    const bytes = isPageableName(nameLength) ? nameLength + keyOverheadBytes - coldKeyBytes : 0;
+    if (type === stringType) this.#stringHeadBytes += sign * bytes;
+    else {
+      this.#collectionHeadBytes += sign * bytes;
+      this.#collectionCount += sign;
+    }
+  }
+
+  #attach({ name, value, valueLength, type, expiry, version, id }: StoredKey): number {
+    if (type === stringType) return this.load(name, value, valueLength, type, expiry, version, id);
+    const number = value!.subarray(0, numberBytes);
+    const entry = this.load(name, number, numberBytes, type, expiry, version, id);
+    this.#options.loadCollection(this, entry, value!.subarray(collectionHeadBytes));
+    return entry;
   }
 
   /** Its name and value are views. */
-  #stored(entry: number): StoredKey {
+  #stored(entry: number): StoredKey | undefined {
     const { entries, blocks } = this;
+    let value: Buffer | undefined;
+    if (this.type(entry) !== stringType) {
+      value = this.#options.headOfCollection(this, entry);
+      if (value === undefined) return undefined;
+    } else if (!blocks.isCold(entry)) value = blocks.peekValue(entry);
     const { memory, start, nameLength } = blocks.view(entry);
     return {
       id: entries.id(entry),
@@ -655,7 +688,7 @@ export class Keys {
       version: entries.version(entry),
       expiry: this.expiry(entry),
       name: memory.bytes.subarray(start, start + nameLength),
-      value: blocks.isCold(entry) ? undefined : blocks.peekValue(entry),
+      value,
       valueLength: entries.valueLength(entry),
     };
   }

@@ -22,7 +22,7 @@ export class MemoryBudget {
   usedBytes = 0;
   /**
    * The memory that stays in use when everything is left to the files that may be: the fingerprints
-   * of strings, the names of collections, and the values that cannot leave.
+   * of cold keys, and the names and values that cannot leave.
    */
   neededBytes = 0;
   /** The size of all keys and values, also of those that are left to the files. */
@@ -160,8 +160,8 @@ export class ValueMemory {
   #stuckBytes = Number.NEGATIVE_INFINITY;
   #leavableLargeBytes = 0;
   #leavableValueBytes = 0;
-  /** At a start: the entries before these, by database, were offered for eviction. */
-  #loadedEntries: number[] = [];
+  /** At a start, by database: the entries before these were offered for eviction. */
+  #loadCursors: { values: number; keys: number }[] = [];
   /** Set by `distrustFile`. */
   #mayLeave: ((keys: Keys, entry: number) => boolean) | undefined;
 
@@ -242,18 +242,32 @@ export class ValueMemory {
   }
 
   /**
-   * At a start, keys stay cold once memory is full. Their fingerprints need room too, so the keys
-   * that were loaded first leave for them.
+   * At a start, later values and keys stay cold once memory is full. What remains of them needs
+   * room too, so those that were loaded first leave for it.
    */
-  onLoadedRows(): void {
+  onLoadedRows(isBeingLoaded: (keys: Keys, entry: number) => boolean): void {
     for (const [db, keys] of this.#options.databases().entries()) {
-      let entry = this.#loadedEntries[db] ?? 0;
-      while (entry < keys.entries.end && this.isFull() && this.#evictsKeysOf(keys)) {
-        const end = Math.min(entry + sliceEntries, keys.entries.end);
-        for (; entry < end; entry++) keys.paging.evict(entry);
+      if (keys.entries.end === 0) continue;
+      this.#loadCursors[db] ??= { values: 0, keys: 0 };
+      const cursors = this.#loadCursors[db];
+      while (this.isFull()) {
+        const what = this.#evictsKeysOf(keys) ? 'keys' : 'values';
+        const end = Math.min(cursors[what] + sliceEntries, keys.entries.end);
+        if (cursors[what] === end) break;
+        for (let entry = cursors[what]; entry < end; entry++) {
+          if (!isBeingLoaded(keys, entry)) this.#evict(keys, entry, what === 'keys');
+        }
+        cursors[what] = end;
       }
-      this.#loadedEntries[db] = entry;
     }
+  }
+
+  /** As `Blocks.leaveToFile`, for any key. */
+  #evict(keys: Keys, entry: number, evictsKeys: boolean): boolean {
+    if (evictsKeys && keys.paging.evict(entry)) return true;
+    // A free entry has the type 0.
+    if (keys.type(entry) <= stringType) return keys.blocks.leaveToFile(entry);
+    return this.#options.collections().evict(keys, entry);
   }
 
   #evictsKeysOf(keys: Keys): boolean {
@@ -299,7 +313,7 @@ export class ValueMemory {
     this.#options.budget.reclaimers.delete(this.#reclaim);
     this.#tell(noUse, 0);
     this.#mayLeave = undefined;
-    this.#loadedEntries = [];
+    this.#loadCursors = [];
   }
 
   get budget(): MemoryBudget {
@@ -388,16 +402,13 @@ export class ValueMemory {
     for (let left = sliceEntries; left > 0 && this.#entry < end; left--, this.#entry++) {
       const entry = this.#entry;
       if (this.#mayLeave?.(keys, entry) === false) continue;
-      // A free entry has the type 0.
-      if (keys.type(entry) <= stringType) {
-        const canLeave = evictsKeys ? keys.paging.evict(entry) : keys.blocks.leaveToFile(entry);
-        if (canLeave) this.#needsAnotherPass = true;
-        continue;
-      }
+      const isCollection = keys.type(entry) > stringType;
       const largeBytes = keys.large.usedBytes;
-      if (!this.#options.collections().evict(keys, entry)) continue;
+      if (!this.#evict(keys, entry, evictsKeys)) continue;
       this.#needsAnotherPass = true;
-      if (keys.blocks.isCold(entry)) left -= keys.entries.valueLength(entry) / bytesPerVisit;
+      if (!isCollection) continue;
+      const hasLeft = keys.blocks.isCold(entry) || keys.type(entry) === 0;
+      if (hasLeft) left -= keys.entries.valueLength(entry) / bytesPerVisit;
       // It leaves in parts, and may have more of them.
       else if (keys.large.usedBytes < largeBytes) return false;
     }

@@ -41,14 +41,23 @@ describe('A voter with less memory than its leader', () => {
   });
 
   /**
-   * Adds small sets, which cannot leave memory. Returns how many were taken before the first
-   * refusal, and that.
+   * Adds hashes with an expiring field, which cannot leave memory. Returns how many were taken
+   * before the first refusal, and that.
    */
   async function fill(
     name: string,
   ): Promise<{ readonly taken: number; readonly refusal?: string }> {
     for (let at = 0; at < keyCount; at += batch) {
-      const sets = Array.from({ length: batch }, (_, i) => ['SADD', `${name}:${at + i}`, 'value']);
+      const sets = Array.from({ length: batch }, (_, i) => [
+        'HSETEX',
+        `${name}:${at + i}`,
+        'EX',
+        9999,
+        'FIELDS',
+        1,
+        'f',
+        'v',
+      ]);
       const answers = (await client.pipeline(sets)).map(String);
       const refused = answers.findIndex((answer) => answer !== '1');
       if (refused >= 0) return { taken: at + refused, refusal: answers[refused]! };
@@ -65,9 +74,9 @@ describe('A voter with less memory than its leader', () => {
   it('ends growth for the group, and neither reads nor deletes', async () => {
     const { taken, refusal } = await fill('key');
     assert.match(refusal ?? `${taken} keys were taken`, outOfMemory);
-    assert(taken > 10_000, `refused after ${taken} keys`);
+    assert(taken > 8000, `refused after ${taken} keys`);
     assert.match(String(await client.call('MSET', '{a}1', '1', '{a}2', '2')), outOfMemory);
-    assert.deepEqual(await client.call('SMEMBERS', 'key:1'), ['value']);
+    assert.equal(await client.call('HGET', 'key:1', 'f'), 'v');
     assert.equal(await client.call('DEL', 'key:1'), 1);
     await cluster.converged();
     const log = leader.log;

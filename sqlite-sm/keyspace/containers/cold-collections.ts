@@ -9,8 +9,9 @@
 // and leaves no step in the undo log.
 
 import { Buffer } from 'node:buffer';
+import { collectionHeadBytes } from '../../base/cold-data.js';
 import { type ColdRange, checksumOf, checksumOfAll } from '../../base/cold-range.js';
-import { numberBytes } from '../../base/element.js';
+import { type Element, numberBytes } from '../../base/element.js';
 import { codeOf } from '../../base/type-codes.js';
 import { featuresAt } from '../../base/versions.js';
 import { summarizedFlag, valueInFileBytesMin } from '../../memory/entries.js';
@@ -77,11 +78,26 @@ export class ColdCollections {
     return hasProgressed;
   }
 
-  #summarize(keys: Keys, entry: number, byteLength: number, isPacked: boolean): ColdRange {
+  /** What a cold key verifies of it: see `collectionHeadBytes`. Undefined unless it is packed. */
+  headOf(keys: Keys, entry: number): Buffer | undefined {
+    if (isColdAndLarge(keys, entry)) return undefined;
+    if (keys.blocks.isCold(entry)) return stubOf(keys, entry).subarray(0, collectionHeadBytes);
+    const head = Buffer.allocUnsafe(collectionHeadBytes);
+    head.writeDoubleLE(keys.collection(entry));
+    head.writeUInt32LE(this.#checksumOf(keys, entry), ofStub.checksum);
+    return head;
+  }
+
+  #checksumOf(keys: Keys, entry: number): number {
     let checksum = 0;
     this.#owner.budget.free(() => {
       checksum = checksumOf((add) => this.#open(keys, entry).walk(-Infinity, add));
     });
+    return checksum;
+  }
+
+  #summarize(keys: Keys, entry: number, byteLength: number, isPacked: boolean): ColdRange {
+    const checksum = this.#checksumOf(keys, entry);
     const summary = Buffer.allocUnsafe(ofSummary.end);
     summary.writeDoubleLE(keys.entries.elementsDueMs(entry), ofSummary.firstDueMs);
     summary.writeUInt32LE(byteLength, ofSummary.byteLength);
@@ -131,6 +147,13 @@ export class ColdCollections {
     this.#keep(keys, entry, this.#load(keys, entry, rows));
   }
 
+  /** For a cold key that has come back with these rows, which are verified. */
+  loadPacked(keys: Keys, entry: number, rows: Buffer): void {
+    const empty = { value: numberValue(keys.collection(entry)), large: undefined };
+    const collection = this.#open(keys, entry, empty);
+    this.#keep(keys, entry, this.#add(collection, unpackElements(rows), true, rows.length));
+  }
+
   #keep(keys: Keys, entry: number, { value, large }: LoadedCollection): void {
     const number = keys.collection(entry);
     this.recent.delete(number);
@@ -155,20 +178,30 @@ export class ColdCollections {
   }
 
   #fill(collection: Collection, stub: Buffer, rows: Buffer): LoadedCollection {
-    const { budget, undo } = this.#owner;
     const { data } = collection;
     const elements = unpackElements(rows);
     if (checksumOfAll(elements) !== stub.readUInt32LE(ofStub.checksum)) {
       throw damaged(`collection ${data.number} has other elements than it had in memory`);
     }
-    data.staysPacked = stub[ofStub.wasPacked] === 1;
+    return this.#add(collection, elements, stub[ofStub.wasPacked] === 1, rows.length);
+  }
+
+  #add(
+    collection: Collection,
+    elements: Element[],
+    isPacked: boolean,
+    byteLength: number,
+  ): LoadedCollection {
+    const { budget, undo } = this.#owner;
+    const { data } = collection;
+    data.staysPacked = isPacked;
     budget.free(() =>
       undo.aside(() => {
         if (collection.loadAll !== undefined) collection.loadAll(elements);
         else for (const element of elements) collection.load(element);
       }),
     );
-    budget.noteWork(loadSteps * elements.length + rows.length);
+    budget.noteWork(loadSteps * elements.length + byteLength);
     return { value: data.value, large: data.large };
   }
 }

@@ -35,9 +35,15 @@ export class CollectionLoader {
     if (number !== keys.entries.id(entry)) this.#renamed.set(number, { keys, entry });
   }
 
+  /** Whether it is the collection that has got elements last. */
+  isLast(keys: Keys, entry: number): boolean {
+    return this.#last?.keys === keys && this.#last.entry === entry;
+  }
+
   /**
    * Packed, by collection and number. Those of dead collections are passed over. When memory
-   * `isFull`, collections are left to live.db as soon as they are complete.
+   * `isFull`, collections are left to live.db as soon as they are complete. Small ones take their
+   * names along once other keys have done so.
    */
   loadElements(rows: Buffer, isFull: boolean): void {
     let elements: LoadedElement[] = [];
@@ -59,8 +65,10 @@ export class CollectionLoader {
     const { keys, entry } = place;
     const { cold } = this.#collections;
     const last = this.#last;
-    if (isFull && last !== undefined && last.number !== number) {
-      cold.evict(last.keys, last.entry);
+    if (last !== undefined && last.number !== number) {
+      const { paging } = last.keys;
+      const hasLeft = paging.cold.count > 0 && paging.evict(last.entry);
+      if (isFull && !hasLeft) cold.evict(last.keys, last.entry);
     }
     this.#last = { ...place, number };
     const first = elements[0]!;

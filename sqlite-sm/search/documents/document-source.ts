@@ -99,11 +99,15 @@ export class DocumentSource {
     return this.prefixes.some((prefix) => key.startsWith(prefix)) ? key : undefined;
   }
 
-  /** The entry of a key that has the type, whether or not it has expired; otherwise -1. */
+  /**
+   * The entry of a key that has the type, whether or not it has expired; otherwise -1. It reads a
+   * cold key at once.
+   */
   find(key: Bytes): number {
     if (this.#isStaged(key)) return -1;
-    // Only strings are cold keys.
-    const entry = this.keys.findInMemory(bufferOf(key));
+    const { keys } = this;
+    const name = bufferOf(key);
+    const entry = keys.paging.cold.collectionCount > 0 ? keys.find(name) : keys.findInMemory(name);
     return entry >= 0 && codeOf(this.keys.type(entry)) === this.#typeCode ? entry : -1;
   }
 
@@ -120,7 +124,23 @@ export class DocumentSource {
     return this.keys.blocks.isCold(entry) && this.keyspace.cold.canFetch;
   }
 
+  /** Whether `find` would wait for the disk, which a fetch of `coldDataOf` avoids. */
+  isColdKey(key: Bytes): boolean {
+    return this.#coldIdsOf(key).length > 0;
+  }
+
+  #coldIdsOf(key: Bytes): readonly number[] {
+    const { keys, keyspace } = this;
+    const mayBeCold = keys.paging.cold.collectionCount > 0 && keyspace.cold.canFetch;
+    // No fetch brings back the keys of a database that was flushed.
+    return mayBeCold && keyspace.databases.all.includes(keys)
+      ? keys.coldIdsOfName(bufferOf(key))
+      : [];
+  }
+
   coldDataOf(key: Bytes): ColdData | undefined {
+    const ids = this.#coldIdsOf(key);
+    if (ids.length > 0) return this.keys.paging.pieceOf(ids, 'scattered');
     const entry = this.find(key);
     return entry < 0 ? undefined : this.keys.blocks.coldData(entry);
   }

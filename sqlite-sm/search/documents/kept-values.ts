@@ -191,6 +191,7 @@ export class KeptValues<Value extends Sized> implements KeyObserver {
       if (!(kept instanceof FrozenDocument)) return kept;
       return kept.value.isReady ? this.#load(key, kept) : notInMemory;
     }
+    if (this.#source.isColdKey(key)) return notInMemory;
     const entry = this.#source.find(key);
     if (entry >= 0 && this.#isOfMoment(entry))
       return this.#source.isCold(entry) ? notInMemory : this.#load(key, entry);

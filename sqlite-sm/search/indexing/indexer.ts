@@ -307,7 +307,9 @@ export class Indexer {
 
   /** Undefined also while keys are left out. */
   #extract(key: Bytes, timeMs: number): Extracted | typeof notInMemory | undefined {
-    const entry = this.#lacksKeys ? -1 : this.source.find(key);
+    if (this.#lacksKeys) return undefined;
+    if (this.source.isColdKey(key)) return notInMemory;
+    const entry = this.source.find(key);
     if (entry < 0) return undefined;
     return this.source.isCold(entry) ? notInMemory : this.#extractor.extract(key, entry, timeMs);
   }

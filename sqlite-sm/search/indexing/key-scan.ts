@@ -34,7 +34,9 @@ export class KeyScan {
   /** From 0 to 1. */
   get progress(): number {
     const { orders, paging } = this.#source.keys;
-    return Math.min(1, this.#visitedCount / Math.max(1, orders.count - paging.cold.count));
+    const { count, collectionCount } = paging.cold;
+    const total = orders.count - (collectionCount === 0 ? count : 0);
+    return Math.min(1, this.#visitedCount / Math.max(1, total));
   }
 
   /** It will find a key that changes now. */
@@ -69,7 +71,7 @@ export class KeyScan {
     const lastId = source.keyspace.numbers.last;
     for (let afterId = 0, count = keysPerStep; count === keysPerStep && afterId < lastId; yield) {
       count = 0;
-      orders.walkInMemory(afterId, (entry) => {
+      orders.walkCollections(afterId, (entry) => {
         afterId = entries.id(entry);
         const key = source.keyOf(entry);
         if (key !== undefined && !this.#contents.has(source.factsOf(key, entry))) this.#note(key);

@@ -58,7 +58,7 @@ export function* deleteDocuments(
   function nextKeys(): Bytes[] {
     const keys: Bytes[] = [];
     let count = 0;
-    orders.walkInMemory(afterId, (entry) => {
+    orders.walkCollections(afterId, (entry) => {
       const key = source.keyOf(entry);
       if (key !== undefined) keys.push(key);
       return ++count < keysPerEntry;
@@ -70,7 +70,7 @@ export function* deleteDocuments(
     const found: KeyVersion[] = [];
     while (found.length < keysPerEntry && afterId < deletion.lastVersion) {
       let next = -1;
-      orders.walkInMemory(afterId, (entry) => {
+      orders.walkCollections(afterId, (entry) => {
         next = entry;
         return false;
       });
@@ -90,7 +90,7 @@ export function* deleteDocuments(
   }
 
   const isLeft = ([id, version]: KeyVersion): boolean => {
-    const entry = orders.findIdInMemory(id);
+    const entry = orders.findId(id);
     return entry >= 0 && entries.version(entry) === version;
   };
 

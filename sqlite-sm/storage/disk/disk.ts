@@ -203,10 +203,10 @@ export interface Disk {
   noteApplied(byteLength: number): void;
 
   /**
-   * Reads all reachable rows by rising id, in slices, and then calls `done`. The next slice is read
-   * while `onRows` works on one. Short values are included, and long ones up to a total of
-   * `valueBytesMax`; for the others, only the length. To be called before the first write-back,
-   * also after `replace`.
+   * Reads all reachable rows in slices, and then calls `done`. Keys come by rising id, and the
+   * elements of a collection at some time after its key. The next slice is read while `onRows`
+   * works on one. Short values are included, and long ones up to a total of `valueBytesMax`; for
+   * the others, only the length. To be called before the first write-back, also after `replace`.
    */
   load(valueBytesMax: number, onRows: (rows: Buffer) => void, done: DiskDone): void;
 

@@ -1,10 +1,17 @@
-// Reads the rows of cold keys (memory/key-paging.ts), without their long values.
+// Reads the rows of cold keys (memory/key-paging.ts): strings without their long values, and
+// collections with their elements.
 
 import { Buffer } from 'node:buffer';
-import type { StoredKey } from '../../base/cold-data.js';
-import { valueInFileBytesMin } from '../../memory/entries.js';
+import { collectionHeadBytes, type StoredKey } from '../../base/cold-data.js';
+import { checksumOfAll } from '../../base/cold-range.js';
+import { type Element, numberBytes } from '../../base/element.js';
+import { codeOf, stringType } from '../../base/type-codes.js';
+import { smallCollectionBytesMax, valueInFileBytesMin } from '../../memory/entries.js';
 import { Database, type RowStatement } from '../database.js';
+import { elementTableOf } from '../element-schema.js';
 import { hasStringTails } from '../string-schema.js';
+import { packElements } from './element-pack.js';
+import { ElementReader } from './element-reader.js';
 import { damaged } from './page-file.js';
 import { insertKind, rowByteLength } from './row-codec.js';
 import { RowPacker } from './row-packer.js';
@@ -21,18 +28,23 @@ type Row = [
   shortValue: unknown,
 ];
 
+/** A collection with more has grown since its fetch began, and its elements are not used. */
+const elementBytesMax = 64 * smallCollectionBytesMax;
+
 export class KeyReader {
   readonly #database: Database;
+  readonly #elements: ElementReader;
   #ofSplitTable: RowStatement<Row> | undefined;
   #ofPlainTable: RowStatement<Row> | undefined;
 
   constructor(database: Database) {
     this.#database = database;
+    this.#elements = new ElementReader(database);
   }
 
   /** For `unpackKeys`, in the order of `ids`. Rows that are missing or malformed are left out. */
   read(ids: readonly number[]): Buffer {
-    const keys = this.#statement.all(`[${ids}]`).flatMap((row) => keyOf(row) ?? []);
+    const keys = this.#statement.all(`[${ids}]`).flatMap((row) => this.#keyOf(row) ?? []);
     const rows = new RowPacker(
       keys.reduce(
         (sum, { name, value }) => sum + rowByteLength(name.length, value?.length ?? 0),
@@ -58,6 +70,35 @@ export class KeyReader {
     return rows.take();
   }
 
+  #keyOf([id, name, type, version, time, length, short]: Row): StoredKey | undefined {
+    if (!Buffer.isBuffer(name) || !isInteger(type) || !isInteger(version)) return undefined;
+    const expiry = typeof time === 'string' && /^\d{16,19}$/.test(time) ? BigInt(time) : time;
+    if (expiry !== null && typeof expiry !== 'bigint' && !isInteger(expiry)) return undefined;
+    if (type !== stringType) {
+      if (!isInteger(short) || elementTableOf(type) === undefined) return undefined;
+      const value = this.#collectionOf(codeOf(type), short);
+      return { id, name, type, version, expiry, value, valueLength: value.length };
+    }
+    const value = Buffer.isBuffer(short) ? short : undefined;
+    if (!isInteger(length) || (length < valueInFileBytesMin && value?.length !== length))
+      return undefined;
+    return { id, name, type, version, expiry, value, valueLength: length };
+  }
+
+  #collectionOf(typeCode: number, number: number): Buffer {
+    const elements: Element[] = [];
+    let byteLength = 0;
+    for (const element of this.#elements.iterate(typeCode, number)) {
+      elements.push(element);
+      byteLength += numberBytes + element.name.length + (element.value?.length ?? 0);
+      if (byteLength > elementBytesMax) break;
+    }
+    const head = Buffer.allocUnsafe(collectionHeadBytes);
+    head.writeDoubleLE(number);
+    head.writeUInt32LE(checksumOfAll(elements), numberBytes);
+    return Buffer.concat([head, packElements(elements)]);
+  }
+
   /** Another connection can split the table at any time. The view would then read the tails. */
   get #statement(): RowStatement<Row> {
     if (this.#ofSplitTable === undefined && hasStringTails(this.#database)) {
@@ -77,16 +118,6 @@ export class KeyReader {
        FROM json_each(?) AS wanted CROSS JOIN ${table} AS k ON k.id = wanted.value`,
     );
   }
-}
-
-function keyOf([id, name, type, version, time, valueLength, short]: Row): StoredKey | undefined {
-  if (!Buffer.isBuffer(name) || !isInteger(type) || !isInteger(version)) return undefined;
-  const expiry = typeof time === 'string' && /^\d{16,19}$/.test(time) ? BigInt(time) : time;
-  if (expiry !== null && typeof expiry !== 'bigint' && !isInteger(expiry)) return undefined;
-  if (!isInteger(valueLength)) return undefined;
-  const value = Buffer.isBuffer(short) ? short : undefined;
-  if (valueLength < valueInFileBytesMin && value?.length !== valueLength) return undefined;
-  return { id, name, type, version, expiry, value, valueLength };
 }
 
 function isInteger(column: unknown): column is number {

@@ -4,7 +4,7 @@ import type { Buffer } from 'node:buffer';
 import type { MachineFiles } from '../../base/effects.js';
 import { stringType } from '../../base/type-codes.js';
 import { featuresAt } from '../../base/versions.js';
-import type { DatabaseOptions, WriteStatement } from '../database.js';
+import { type DatabaseOptions, pageBytes, type WriteStatement } from '../database.js';
 import { setIncomplete } from '../schema.js';
 import { addStringTails, hasStringTails } from '../string-schema.js';
 import { DeadRows } from './dead-rows.js';
@@ -12,6 +12,7 @@ import type { StateHead, StoredState, WriteBackHead } from './disk.js';
 import { ElementReader } from './element-reader.js';
 import { ElementRows } from './element-rows.js';
 import { ElementTables } from './element-tables.js';
+import { interleavedRows } from './interleaved-rows.js';
 import { replaceOldIndexes } from './key-indexes.js';
 import { KeyReader } from './key-reader.js';
 import { KeyRows } from './key-rows.js';
@@ -29,6 +30,9 @@ import { ValueReader } from './value-reader.js';
  * the cache are written several times. Rows themselves come in order and need little of it.
  */
 const cacheBytesDefault = 32 * 1024 * 1024;
+
+/** The names in a smaller file are too few to fill the memory before their elements come. */
+const interleavedBytesMin = 16 * 1024 * 1024;
 
 /** The head of a row that brings only the value of a key. */
 const valueHead = {
@@ -154,21 +158,21 @@ export class Store {
     return spaces.some((space) => first.get(space) !== undefined);
   }
 
-  /** Keys, and then elements. Nothing may be written until the last one is read. */
+  /**
+   * Keys, and elements some time after their keys. Nothing may be written until the last one is
+   * read.
+   */
   readRows(valueBytesMax: number): StoredRows {
     const { database, file } = this.live;
     database.emptyWal();
     const keys = new RowReader(new KeyRows(database, file, valueBytesMax));
     const { tables, mayHaveColdRanges } = this.#elements;
-    const summarized = mayHaveColdRanges ? new SummarizedRows(database, file, tables) : undefined;
-    const elements = new RowReader(summarized ?? new ElementRows(database, file, tables));
-    return {
-      next: () => {
-        const rows = keys.next();
-        if (rows !== undefined) summarized?.addKeys(rows);
-        return rows ?? elements.next();
-      },
-    };
+    if (mayHaveColdRanges || database.pageCount * pageBytes > interleavedBytesMin) {
+      const rows = interleavedRows(keys, () => new SummarizedRows(database, file, tables));
+      return { next: () => rows.next().value };
+    }
+    const elements = new RowReader(new ElementRows(database, file, tables));
+    return { next: () => keys.next() ?? elements.next() };
   }
 
   readValue(id: number): Buffer | null | undefined {

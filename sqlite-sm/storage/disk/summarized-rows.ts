@@ -1,15 +1,13 @@
-// The elements for a start from a file that has cold ranges: by collection and number, with each
-// range in the place of its elements, whose pages are not read.
+// The elements of chosen collections, for a start: by collection and number, with each cold range
+// in the place of its elements, whose pages are not read.
 
-import type { Buffer } from 'node:buffer';
 import type { MachineFile } from '../../base/effects.js';
-import { stringType } from '../../base/type-codes.js';
 import type { Database } from '../database.js';
 import { type ElementTable, elementTableOf } from '../element-schema.js';
+import { hasTable } from '../schema.js';
 import { packRange, rangeByteLength, type StoredRange } from './cold-range-rows.js';
 import { readColdRanges } from './cold-range-table.js';
 import { ElementRows } from './element-rows.js';
-import { noValueFlag, rowByteLength, rowHeadBytes } from './row-codec.js';
 import type { RowPacker } from './row-packer.js';
 import type { PageRows } from './row-reader.js';
 
@@ -23,7 +21,9 @@ interface Source {
 
 export class SummarizedRows implements PageRows {
   readonly #sources = new Map<ElementTable | undefined, Source>();
-  readonly #rows: Iterator<Row, undefined>;
+  readonly #ranges: Iterator<StoredRange, undefined>;
+  #range: StoredRange | undefined;
+  #rows: Iterator<Row, undefined> | undefined;
   #row: Row | undefined;
 
   constructor(database: Database, file: MachineFile, tables: readonly ElementTable[]) {
@@ -31,25 +31,22 @@ export class SummarizedRows implements PageRows {
       const elements = new ElementRows(database, file, [table]);
       this.#sources.set(table, { elements, collections: [] });
     }
-    this.#rows = this.#merge(readColdRanges(database));
+    this.#ranges = hasTable(database, 'cold_ranges') ? readColdRanges(database) : [].values();
+    this.#range = this.#ranges.next().value;
   }
 
-  /** Notes the collections of packed keys. All keys come before the first call of `next`. */
-  addKeys(rows: Buffer): void {
-    for (let at = 0; at < rows.length; ) {
-      const type = rows[at + 1]!;
-      const nameLength = rows.readUInt32LE(at + 4);
-      const valueLength = rows[at + 12]! & noValueFlag ? 0 : rows.readUInt32LE(at + 8);
-      if (type !== stringType && valueLength >= 8) {
-        const collection = rows.readDoubleLE(at + rowHeadBytes + nameLength);
-        this.#sources.get(elementTableOf(type))?.collections.push(collection);
-      }
-      at += rowByteLength(nameLength, valueLength);
-    }
+  /**
+   * Its elements are to be read. To be called when `next` has nothing more, with a number above
+   * those that were read before.
+   */
+  add(type: number, collection: number): void {
+    this.#sources.get(elementTableOf(type))?.collections.push(collection);
   }
 
   next(): boolean {
+    this.#rows ??= this.#merge();
     this.#row = this.#rows.next().value;
+    if (this.#row === undefined) this.#rows = undefined;
     return this.#row !== undefined;
   }
 
@@ -61,24 +58,28 @@ export class SummarizedRows implements PageRows {
     return 0;
   }
 
-  *#merge(ranges: Iterator<StoredRange, undefined>): Generator<Row, undefined> {
-    const sources = [...this.#sources.values()];
+  *#merge(): Generator<Row, undefined> {
+    const sources = [...this.#sources.values()].filter(({ collections }) => collections.length > 0);
     for (const { collections } of sources) collections.sort((a, b) => b - a);
     const nextOf = ({ collections }: Source) => collections.at(-1) ?? Infinity;
-    let range = ranges.next().value;
-    for (;;) {
+    while (sources.length > 0) {
       const { elements, collections } = sources.reduce((a, b) => (nextOf(a) < nextOf(b) ? a : b));
       const collection = collections.pop();
       if (collection === undefined) return;
-      // These are of dead collections.
-      while (range !== undefined && range.collection < collection) range = ranges.next().value;
+      // These are of collections that are dead, or are read at another time.
+      while (this.#range !== undefined && this.#range.collection < collection) this.#nextRange();
       let from = -Infinity;
-      for (; range?.collection === collection; range = ranges.next().value) {
+      for (let range = this.#range; range?.collection === collection; range = this.#nextRange()) {
         if (from < range.from) yield* elements.between(collection, from, range.from);
         yield range;
         from = range.to;
       }
       if (from < Infinity) yield* elements.between(collection, from, Infinity);
     }
+  }
+
+  #nextRange(): StoredRange | undefined {
+    this.#range = this.#ranges.next().value;
+    return this.#range;
   }
 }

@@ -11,7 +11,10 @@ const templates =
   APPEND $key $value, SETRANGE $key 3 $value, STRLEN $key, DEL $key $key, EXISTS $key $key $key,
   PEXPIRE $key $time, PEXPIREAT $key 9223372036854775000, PEXPIRETIME $key, PERSIST $key,
   RENAME $key $key, COPY $key $key REPLACE, COPY $key $key DB 1, TYPE $key, HSET $key f $value,
-  HGETALL $key, RPUSH $key $value, SADD $key $value, DBSIZE, SCAN 0 COUNT 40, KEYS *1*, RANDOMKEY`
+  HGETALL $key, RPUSH $key $value, SADD $key $value, SMEMBERS $key, LPOP $key,
+  ZADD $key 1.5 $value, ZRANGE $key 0 -1 WITHSCORES, HPEXPIRE $key $time FIELDS 1 f, HDEL $key f,
+  XADD $key * f $value, XRANGE $key - +, JSON.SET $key $ [$time], JSON.GET $key,
+  DBSIZE, SCAN 0 COUNT 40, KEYS *1*, RANDOMKEY`
     .split(/,\s+/)
     .map((template) => template.split(' '));
 
@@ -39,6 +42,7 @@ class SmallKeyCommands {
     const random = this.#random;
     return random.pick(templates).map((word) => {
       if (word === '$key') return `${random.pick(['{t}', '{t}', '{t}', ''])}${random.below(150)}`;
+      if (word === '[$time]') return `[${random.below(9)}]`;
       if (word === '$time') return String(random.pick([5, 100, 400, 1e9]));
       if (word !== '$value') return word;
       return String(random.below(100)).repeat(random.pick([0, 1, 1, 1, 20, 100, 400]));

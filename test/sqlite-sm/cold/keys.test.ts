@@ -241,6 +241,21 @@ describe('A machine with more small keys than memory', () => {
     assert(limited.memory.usedBytes <= 4_500_000, `${limited.memory.usedBytes} bytes`);
   });
 
+  it('starts within its limit with small hashes, some of which were renamed', () => {
+    harness = new MachineHarness();
+    harness.raiseVersion();
+    for (let first = 0; first < 100_000; first += 10_000) {
+      harness.runBatch(names(10_000, first).map((name) => ['HSET', name, 'f', name.repeat(20)]));
+    }
+    harness.runBatch(names(1000, 500).map((name) => ['RENAME', name, `{${name}} renamed`]));
+    const digest = harness.machine.audit.digest();
+    const limited = withMemory(4_000_000);
+    harness.reopen(limited);
+    assert(limited.memory.usedBytes <= 4_000_000, `${limited.memory.usedBytes} bytes`);
+    assert.equal(harness.run('HGET', '{key:700} renamed', 'f'), 'key:700'.repeat(20));
+    assert.equal(harness.machine.audit.digest(), digest);
+  });
+
   it('keeps the names while long values can make the room', async () => {
     const limited = withMemory(1_000_000);
     harness = new MachineHarness(limited);

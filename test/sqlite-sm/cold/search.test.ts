@@ -21,12 +21,13 @@ const ampleBytes = 2 ** 30;
 
 /** Its turns deliver fetches once nothing else is left to do. */
 class ColdEngine extends EngineHarness {
-  readonly cold = new ColdMachine();
+  readonly cold: ColdMachine;
   /** The number of values that were being fetched at each delivery. */
   readonly windows: number[] = [];
 
-  constructor(options: Partial<SearchEngineOptions>) {
+  constructor(options: Partial<SearchEngineOptions>, cold = new ColdMachine()) {
     super(options);
+    this.cold = cold;
     this.cold.memory.limitBytes = ampleBytes;
     this.restart();
   }
@@ -258,5 +259,55 @@ describe('Search over cold documents', () => {
     const served = serve(harness, request, [...numbers.map(toBuffer), record]);
     harness.settle();
     assert.deepEqual(show(readQueryAnswer(served.answer!).reads), [0, '1']);
+  });
+});
+
+describe('Search over documents whose names have left memory', () => {
+  let harness: ColdEngine;
+  beforeEach(() => {
+    harness = new ColdEngine(
+      {},
+      new ColdMachine({ coldKeys: { fingerprintBits: 4, keptBytes: 0 } }),
+    );
+    fill(harness, 300, fieldsOf);
+    harness.evict();
+    assert(harness.machine.coldForecast.hasColdKeys);
+  });
+  afterEach(() => harness.close());
+
+  it('builds an index, follows changes and answers', () => {
+    harness.create('index', schema);
+    harness.settle();
+    harness.evict();
+    assert.deepEqual(harness.query(...sum), [1, ['sum', '44850']]);
+    harness.run('DEL', 'doc:299');
+    harness.run('HSET', 'doc:0', 'n', '1000');
+    harness.evict();
+    harness.settle();
+    harness.evict();
+    assert.deepEqual(harness.query(...sum), [1, ['sum', '45551']]);
+    harness.evict();
+    assert.deepEqual(harness.query(...numbers, 'LIMIT', '0', '1'), [299, 'doc:1', ['n', '1']]);
+  });
+
+  it('returns a hit that is deleted during the fetch as it was', () => {
+    harness.create('index', schema);
+    harness.settle();
+    harness.evict();
+    const asked = harness.ask([...numbers, 'LIMIT', '0', '1']);
+    harness.untilFetch();
+    harness.run('DEL', 'doc:0');
+    harness.evict();
+    harness.settle();
+    assert.deepEqual(asked.reply, [300, 'doc:0', ['n', '0']]);
+  });
+
+  it('deletes them with FT.DROPINDEX DD', () => {
+    harness.create('index', 'FILTER @n>9 SCHEMA n NUMERIC');
+    harness.settle();
+    harness.evict();
+    harness.change({ kind: 'drop', id: 'index', deletesDocuments: true });
+    harness.settle();
+    assert.equal(harness.run('DBSIZE'), 10);
   });
 });
