@@ -27,6 +27,13 @@ export async function inMemory(run: Run): Promise<void> {
       const reply = number < keys ? ':1\r\n' : ':0\r\n';
       return command(['HSET', `hash:${field % 100}`, `field:${field}`, value], reply);
     },
+    ZADD: (number) => {
+      const member = keyOf(number);
+      const args = ['ZADD', `zset:${member % 100}`, String(number), `member:${member}`];
+      return command(args, number < keys ? ':1\r\n' : ':0\r\n');
+    },
+    LPUSH: (number) =>
+      command(['LPUSH', 'list', String(number).padStart(smallBytes, 'x')], `:${number + 1}\r\n`),
     XADD: (number) => addEntry(number, smallBytes),
   };
   await whileRunning(servers, async () => {

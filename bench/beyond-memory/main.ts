@@ -9,6 +9,7 @@ import { makeDirectory } from '../directory.js';
 import { describeMachine } from '../machine.js';
 import { documents, stream } from './collections.js';
 import { inMemory } from './in-memory.js';
+import { members } from './members.js';
 import { queue } from './queue.js';
 import { Results, type Run } from './run.js';
 import type { Store } from './server.js';
@@ -29,6 +30,7 @@ const rows: Record<string, (run: Run) => Promise<void>> = {
   stream: forEachStore(stream),
   queue: forEachStore(queue),
   'small-keys': forEachStore(smallKeys),
+  members: forEachStore(members),
   snapshot: forEachStore(snapshot),
   mixed,
   'in-memory': inMemory,

@@ -121,3 +121,38 @@ export function readEntries(first: number, count: number): Exchange {
   reply.push('\r\n');
   return { request: [words(['XRANGE', 'stream', `${first}-1`, '+', 'COUNT', `${count}`])], reply };
 }
+
+/** It has 32 bytes, and ends with its number, so that all are different. */
+function memberOf(number: number): string {
+  return randomBytes(number, 18).toString('base64url') + number.toString(16).padStart(8, '0');
+}
+
+function fieldValueOf(version: number): string {
+  return randomBytes(version + 1, 24).toString('base64url');
+}
+
+/** Scores are scattered, and have fractions. */
+function scoreOf(version: number): string {
+  return `${(version * 2_654_435_761) % 1_000_000_007}.5`;
+}
+
+/** Adds so many new members to the hash, the set or the sorted set. */
+export function addMembers(name: 'HSET' | 'SADD' | 'ZADD', first: number, count: number): Exchange {
+  const list: string[] = [name, { HSET: 'hash', SADD: 'set', ZADD: 'zset' }[name]];
+  for (let number = first; number < first + count; number += 1) {
+    if (name === 'ZADD') list.push(scoreOf(number));
+    list.push(memberOf(number));
+    if (name === 'HSET') list.push(fieldValueOf(number));
+  }
+  return command(list, `:${count}\r\n`);
+}
+
+export const memberRequests = {
+  HGET: (number: number) => command(['HGET', 'hash', memberOf(number)], bulk(fieldValueOf(number))),
+  SISMEMBER: (number: number) => command(['SISMEMBER', 'set', memberOf(number)], ':1\r\n'),
+  ZSCORE: (number: number) => command(['ZSCORE', 'zset', memberOf(number)], bulk(scoreOf(number))),
+  HSET: (number: number, version: number) =>
+    command(['HSET', 'hash', memberOf(number), fieldValueOf(version)], ':0\r\n'),
+  ZADD: (number: number, version: number) =>
+    command(['ZADD', 'zset', scoreOf(version), memberOf(number)], ':0\r\n'),
+};

@@ -95,6 +95,12 @@ export class Server {
     return usageOf([this.#process!.pid!], before);
   }
 
+  /** A number of `INFO memory`. */
+  async memoryField(name: string): Promise<number> {
+    const text = String(await this.command('INFO', 'memory'));
+    return Number(new RegExp(`^${name}:(\\d+)`, 'm').exec(text)?.[1]);
+  }
+
   async untilIdle(): Promise<void> {
     do await untilIdle([this.#process!.pid!]);
     while (await this.isTakingSnapshot());

@@ -59,17 +59,13 @@ export async function smallKeys(run: Run, store: Store): Promise<void> {
 }
 
 async function ofFingerprints(server: Server, keys: number): Promise<Record<string, number>> {
-  const field = async (name: string): Promise<number> =>
-    Number(
-      new RegExp(`^${name}:(\\d+)`, 'm').exec(String(await server.command('INFO', 'memory')))?.[1],
-    );
   const readsOf = async (exchange: Load['exchange']): Promise<number> => {
-    const before = await field('cold_reads');
+    const before = await server.memoryField('cold_reads');
     await runLoad(server.port, { clients: 4, pipeline: 100, requests: lookups, exchange });
-    return ((await field('cold_reads')) - before) / lookups;
+    return ((await server.memoryField('cold_reads')) - before) / lookups;
   };
   return {
-    'needed memory for each key, B': (await field('value_memory_needed')) / keys,
+    'needed memory for each key, B': (await server.memoryField('value_memory_needed')) / keys,
     'disk reads per 1,000 GETs of missing keys':
       1000 * (await readsOf((at) => getMissing(keys + at))),
     'disk reads per 1,000 SETs of new keys': 1000 * (await readsOf((at) => write(keys + at))),

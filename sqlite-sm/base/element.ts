@@ -84,7 +84,10 @@ export interface ColdRange {
   readonly to: number;
   /** See cold-range.ts. */
   readonly checksum: number;
-  /** What the collection has to know of the elements without reading them. */
+  /**
+   * What the collection has to know of the elements without reading them. If it is empty, a start
+   * reads the elements after all, and verifies them.
+   */
   readonly summary: Uint8Array;
 }
 

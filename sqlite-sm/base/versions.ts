@@ -195,6 +195,11 @@ export const featureVersions = {
   unicodeWords: 22,
   /** Long lists have summaries in the database, move as changes, and are sampled in excerpts. */
   coldLists: 22,
+  /**
+   * Large hashes, sets and sorted sets have checksums in the database, move as changes, and are
+   * sampled in excerpts.
+   */
+  coldMembers: 22,
 } satisfies Record<string, number>;
 
 /**

@@ -25,7 +25,8 @@ type Later =
   | 'suggestions'
   | 'shapesAndPayloads'
   | 'unicodeWords'
-  | 'coldLists';
+  | 'coldLists'
+  | 'coldMembers';
 
 // biome-ignore lint/suspicious/noExplicitAny: see above.
 export interface Features extends Omit<AllFeatures, Later>, Partial<Record<Later, any>> {}

@@ -50,7 +50,11 @@ export function dueKeys(keyspace: Keyspace, keys: Keys, stampMs: number, limit: 
   return due;
 }
 
-function firstWithElementsDue(keyspace: Keyspace, keys: Keys, stampMs: number): number | undefined {
+export function firstWithElementsDue(
+  keyspace: Keyspace,
+  keys: Keys,
+  stampMs: number,
+): number | undefined {
   if (keys.orders.firstWithElementsDue === undefined) return undefined;
   let found: number | undefined;
   let movingCount = 0;

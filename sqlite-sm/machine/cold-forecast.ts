@@ -33,8 +33,10 @@ export class ColdForecast {
     this.#keyspace = keyspace;
   }
 
+  /** Whether the names of keys or of elements have left memory. */
   get hasColdKeys(): boolean {
-    return this.#keyspace().databases.all.some(({ paging }) => paging.cold.count > 0);
+    const { all } = this.#keyspace().databases;
+    return all.some(({ paging, large }) => paging.cold.count > 0 || large.pagedCount > 0);
   }
 
   ofCommand(db: number, args: readonly Buffer[]): readonly ColdData[] {

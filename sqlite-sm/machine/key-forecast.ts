@@ -4,7 +4,8 @@ import type { Buffer } from 'node:buffer';
 import { dueKeysMax } from '../apply/internal-commands/expire-due.js';
 import type { ColdData } from '../base/cold-data.js';
 import { passedKeysMax } from '../feeds/initial-scan.js';
-import { dueKeys } from '../keyspace/due-keys.js';
+import { PagedElements } from '../keyspace/containers/paged/paged-elements.js';
+import { dueKeys, firstWithElementsDue } from '../keyspace/due-keys.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 import type { Keys } from '../memory/keys.js';
 import { nextPurged } from '../sharding/moves/purge-slots.js';
@@ -30,6 +31,7 @@ export function* coldKeysOf(keyspace: Keyspace, command: ForecastCommand): Itera
         keys,
         due.map(({ id }) => id),
       );
+      yield* dueFields(keyspace, keys, stampMs);
     }
   } else if (name === 'holt|evict' || name === 'holt|delete-documents') {
     const victims = args.at(-1)!;
@@ -58,6 +60,14 @@ export function* coldKeysOf(keyspace: Keyspace, command: ForecastCommand): Itera
       'adjacent',
     );
   }
+}
+
+function dueFields(keyspace: Keyspace, keys: Keys, stampMs: number): Iterable<ColdData> {
+  const entry = firstWithElementsDue(keyspace, keys, stampMs);
+  const large = entry === undefined ? undefined : keys.large.get(keys.collection(entry));
+  if (!(large instanceof PagedElements)) return [];
+  const dueCount = large.countBefore((expiresMs) => expiresMs <= stampMs);
+  return large.ranks.coldData(0, Math.min(dueKeysMax, dueCount));
 }
 
 function coldAmong({ orders, paging }: Keys, ids: readonly number[]): ColdData[] {

@@ -207,7 +207,13 @@ export class Keys {
 
   /** The part of `usedBytes` that stays when everything is left to live.db that may be. */
   get neededBytes(): number {
-    return this.#withoutLongValuesBytes - this.leavableKeyBytes + this.paging.cold.usedBytes;
+    const leavableBytes = this.leavableKeyBytes + this.leavableMemberBytes;
+    return this.#withoutLongValuesBytes - leavableBytes + this.paging.cold.usedBytes;
+  }
+
+  /** @internal The memory of the elements that may leave it with their names. */
+  get leavableMemberBytes(): number {
+    return this.#options.changes.cold.keys === undefined ? 0 : this.large.pageableBytes;
   }
 
   /** @internal About the memory that may still be freed by making keys cold. */

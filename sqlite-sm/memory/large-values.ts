@@ -17,6 +17,10 @@ export function fitsOneLoad(byteLength: number, count: number): boolean {
 export interface Eviction {
   /** As in `ElementChanges`. */
   readonly savedWriteBack: number;
+  /** Whether live.db has all of the value as it is now. */
+  readonly isSaved: boolean;
+  /** Whether `Large.pageableBytes` are to leave too. */
+  readonly evictsNames: boolean;
   /** False in older apply versions, where `summarize` does nothing. */
   readonly storesSummaries: boolean;
   /** Stores the range with the next write-back. It stays until one of its elements changes. */
@@ -29,6 +33,13 @@ export interface Large {
   readonly usedBytes: number;
   /** @internal The part of `usedBytes` that may leave memory, now or after a write-back. */
   readonly leavableBytes?: number;
+  /**
+   * @internal Another part of `usedBytes`: elements that may leave with their names. They leave
+   * last, as keys do, because even a change of one then has to read its row.
+   */
+  readonly pageableBytes?: number;
+  /** @internal Such elements have begun to leave. */
+  readonly isPaged?: boolean;
   /** @internal The memory that its parts would take which are only in live.db. */
   readonly coldBytes?: number;
   /** @internal It leaves memory through `evict`, and not as a whole. */
@@ -49,10 +60,11 @@ export interface Large {
 interface Sizes {
   usedBytes: number;
   leavableBytes: number;
+  pageableBytes: number;
   coldBytes: number;
 }
 
-const noSizes: Sizes = { usedBytes: 0, leavableBytes: 0, coldBytes: 0 };
+const noSizes: Sizes = { usedBytes: 0, leavableBytes: 0, pageableBytes: 0, coldBytes: 0 };
 
 interface Counted extends Sizes {
   readonly large: Large;
@@ -68,7 +80,11 @@ export class LargeValues {
   /** @internal Like `usedBytes`. */
   leavableBytes = 0;
   /** @internal */
+  pageableBytes = 0;
+  /** @internal */
   coldBytes = 0;
+  /** @internal How many of them have `isPaged`. */
+  pagedCount = 0;
 
   /** Memory of all of them, each as of its last `count`. */
   get usedBytes(): number {
@@ -91,15 +107,16 @@ export class LargeValues {
           before.isRemoved = true;
         });
       }
-      const { usedBytes, leavableBytes, coldBytes } = before;
+      const { usedBytes, leavableBytes, pageableBytes, coldBytes } = before;
       this.#count(number, before);
       const isSame = before.leavableBytes === leavableBytes && before.coldBytes === coldBytes;
       if (isSame && before.usedBytes === usedBytes) return;
-      const uncount = (): void => this.#resize(before, usedBytes, leavableBytes, coldBytes);
-      return undo?.pushUndo(uncount);
+      return undo?.pushUndo(() =>
+        this.#resize(before, usedBytes, leavableBytes, pageableBytes, coldBytes),
+      );
     }
     this.delete(number);
-    this.#values.set(number, { large, ...noSizes, isRemoved: false });
+    this.#restore(number, { large, ...noSizes, isRemoved: false });
     this.count(number);
     undo?.pushUndo(() => {
       this.delete(number);
@@ -110,6 +127,7 @@ export class LargeValues {
   #restore(number: number, counted: Counted): void {
     this.#values.set(number, counted);
     this.#add(counted, 1);
+    if (counted.large.isPaged === true) this.pagedCount++;
     if (counted.large.isWatched === true) this.watched.add(number);
   }
 
@@ -120,15 +138,22 @@ export class LargeValues {
   }
 
   #count(number: number, counted: Counted): void {
-    const { usedBytes, leavableBytes = 0, coldBytes = 0, isWatched } = counted.large;
-    if (isWatched === true) this.watched.add(number);
-    this.#resize(counted, usedBytes, leavableBytes, coldBytes);
+    const { usedBytes, leavableBytes = 0, pageableBytes = 0, coldBytes = 0 } = counted.large;
+    if (counted.large.isWatched === true) this.watched.add(number);
+    this.#resize(counted, usedBytes, leavableBytes, pageableBytes, coldBytes);
   }
 
-  #resize(sizes: Sizes, usedBytes: number, leavableBytes: number, coldBytes: number): void {
+  #resize(
+    sizes: Sizes,
+    usedBytes: number,
+    leavableBytes: number,
+    pageableBytes: number,
+    coldBytes: number,
+  ): void {
     this.#add(sizes, -1);
     sizes.usedBytes = usedBytes;
     sizes.leavableBytes = leavableBytes;
+    sizes.pageableBytes = pageableBytes;
     sizes.coldBytes = coldBytes;
     this.#add(sizes, 1);
   }
@@ -136,6 +161,7 @@ export class LargeValues {
   #add(sizes: Sizes, sign: 1 | -1): void {
     this.#usedBytes += sign * sizes.usedBytes;
     this.leavableBytes += sign * sizes.leavableBytes;
+    this.pageableBytes += sign * sizes.pageableBytes;
     this.coldBytes += sign * sizes.coldBytes;
   }
 
@@ -156,7 +182,9 @@ export class LargeValues {
 
   /** @internal This cannot be undone. */
   delete(number: number): void {
-    this.#add(this.#values.get(number) ?? noSizes, -1);
+    const counted = this.#values.get(number);
+    this.#add(counted ?? noSizes, -1);
+    if (counted?.large.isPaged === true) this.pagedCount--;
     this.#values.delete(number);
     this.watched.delete(number);
   }

@@ -63,6 +63,21 @@ export class SortedRows {
     return this.#length;
   }
 
+  /** The memory of its slabs, which it may share with other lists. */
+  get usedBytes(): number {
+    return this.#slabs.usedBytes;
+  }
+
+  /** With a copy of the slabs, whose memory both use until one of them changes it. */
+  copy(): SortedRows {
+    const copy = new SortedRows(this.#slabs.copy(), this.#columnCount);
+    for (const run of this.#runs) copy.#runs.push({ ...run, bases: [...run.bases] });
+    for (const bound of this.#bounds) copy.#bounds.push(bound);
+    copy.#length = this.#length;
+    copy.#greatest = this.#greatest;
+    return copy;
+  }
+
   /** No row may have the same first two columns. */
   add(first: number, second = 0, third = 0, fourth = 0): void {
     const row = this.#row;
@@ -102,6 +117,7 @@ export class SortedRows {
       this.#slabs.free(run.block);
       return this.#dropRun(number);
     }
+    this.#slabs.own(run.block);
     const { bytes } = this.#slabs.locate(run.block, false);
     const start = this.#slabs.offset + at * run.rowBytes;
     bytes.copyWithin(start, start + run.rowBytes, this.#slabs.offset + run.count * run.rowBytes);
@@ -135,12 +151,30 @@ export class SortedRows {
   /** Calls back from the first row that is not before these columns, until it returns false. */
   walk(first: number, second: number, onRow: (row: Row) => boolean): void {
     if (this.#length === 0) return;
-    let number = this.#runOf(first, second);
-    let at = this.#placeIn(this.#runs[number]!, first, second);
-    for (; number < this.#runs.length; number++, at = 0) {
+    const number = this.#runOf(first, second);
+    this.#walk(number, this.#placeIn(this.#runs[number]!, first, second), onRow);
+  }
+
+  /** As `walk`, from the row with this number in the order. */
+  walkFrom(rank: number, onRow: (row: Row) => boolean): void {
+    if (rank >= this.#length) return;
+    const number = this.#runWithRank(rank);
+    this.#walk(number, rank - this.#starts[number]!, onRow);
+  }
+
+  #walk(firstRun: number, firstAt: number, onRow: (row: Row) => boolean): void {
+    for (let number = firstRun, at = firstAt; number < this.#runs.length; number++, at = 0) {
       const run = this.#runs[number]!;
       for (; at < run.count; at++) if (!onRow(this.#read(run, at))) return;
     }
+  }
+
+  /** How many rows are before these columns. */
+  countBefore(first: number, second: number): number {
+    if (this.#length === 0) return 0;
+    const number = this.#runOf(first, second);
+    while (this.#starts.length <= number) this.#countNextStart();
+    return this.#starts[number]! + this.#placeIn(this.#runs[number]!, first, second);
   }
 
   get last(): Row | undefined {
@@ -151,17 +185,24 @@ export class SortedRows {
   /** The row with this number in the order, from 0. */
   at(rank: number): Row {
     assert(rank >= 0 && rank < this.#length, 'There are not that many rows');
-    const runs = this.#runs;
-    const starts = this.#starts;
-    if (starts.length === 0) starts.push(0);
-    while (starts.length < runs.length && starts.at(-1)! <= rank) {
-      starts.push(starts.at(-1)! + runs[starts.length - 1]!.count);
-    }
-    const number = lowerBound(starts.length, (each) => starts[each]! <= rank) - 1;
-    return this.#read(runs[number]!, rank - starts[number]!);
+    const number = this.#runWithRank(rank);
+    return this.#read(this.#runs[number]!, rank - this.#starts[number]!);
   }
 
   // ---------------------------------------------------------------------------- searching
+
+  #runWithRank(rank: number): number {
+    const starts = this.#starts;
+    while (starts.length < this.#runs.length && (starts[starts.length - 1] ?? 0) <= rank) {
+      this.#countNextStart();
+    }
+    return lowerBound(starts.length, (each) => starts[each]! <= rank) - 1;
+  }
+
+  #countNextStart(): void {
+    const last = this.#starts.length - 1;
+    this.#starts.push(last < 0 ? 0 : this.#starts[last]! + this.#runs[last]!.count);
+  }
 
   /** The last run whose bound is not behind these columns, or the first run. */
   #runOf(first: number, second: number): number {
@@ -247,6 +288,7 @@ export class SortedRows {
   #insert(run: Run, at: number): void {
     const { count, rowBytes } = run;
     this.#setCount(run, count + 1);
+    this.#slabs.own(run.block);
     const { bytes } = this.#slabs.locate(run.block, false);
     const start = this.#slabs.offset + at * rowBytes;
     if (at < count) bytes.copyWithin(start + rowBytes, start, start + (count - at) * rowBytes);

@@ -92,7 +92,7 @@ export interface ValueMemoryOptions {
   readonly databases: () => readonly Keys[];
   /** See keyspace/containers/cold-collections.ts. */
   readonly collections: () => {
-    evict(keys: Keys, entry: number): boolean;
+    evict(keys: Keys, entry: number, evictsNames: boolean): boolean;
     readonly recent: { readonly isEmpty: boolean; clear(): void };
   };
   readonly elements: () => ElementLog;
@@ -116,7 +116,8 @@ const sliceEntries = 500;
 const urgentSliceMs = 20;
 const urgentShare = 1 / 16;
 /**
- * Whole keys leave when the values that may leave alone take less than this share of the memory.
+ * Whole keys and single elements leave when the values that may leave without their names take less
+ * than this share of the memory.
  */
 const valueShareMin = 1 / 4;
 /** Applied between two looks at the memory. Each entry counts for some bytes more than it has. */
@@ -263,16 +264,20 @@ export class ValueMemory {
   }
 
   /** As `Blocks.leaveToFile`, for any key. */
-  #evict(keys: Keys, entry: number, evictsKeys: boolean): boolean {
+  #evict(keys: Keys, entry: number, evictsKeys: boolean, evictsMembers = false): boolean {
     if (evictsKeys && keys.paging.evict(entry)) return true;
     // A free entry has the type 0.
     if (keys.type(entry) <= stringType) return keys.blocks.leaveToFile(entry);
-    return this.#options.collections().evict(keys, entry);
+    return this.#options.collections().evict(keys, entry, evictsMembers);
   }
 
   #evictsKeysOf(keys: Keys): boolean {
+    return this.#evictsNames && keys.leavableKeyBytes > 0;
+  }
+
+  get #evictsNames(): boolean {
     // With a damaged file, memory may have the only intact copy of a name.
-    if (this.#mayLeave !== undefined || keys.leavableKeyBytes === 0) return false;
+    if (this.#mayLeave !== undefined) return false;
     return this.#leavableValueBytes < valueShareMin * this.#use.usedBytes;
   }
 
@@ -336,7 +341,7 @@ export class ValueMemory {
       // This runs for every entry, and most databases have never had a key.
       if (keys.entries.end === 0 && keys.paging.cold.count === 0) continue;
       coldBytes += keys.coldBytes;
-      this.#leavableLargeBytes += keys.leavableLargeBytes;
+      this.#leavableLargeBytes += keys.leavableLargeBytes + keys.leavableMemberBytes;
       this.#leavableValueBytes += keys.leavableValueBytes;
       use.usedBytes += keys.usedBytes;
       use.neededBytes += keys.neededBytes;
@@ -403,14 +408,14 @@ export class ValueMemory {
       const entry = this.#entry;
       if (this.#mayLeave?.(keys, entry) === false) continue;
       const isCollection = keys.type(entry) > stringType;
-      const largeBytes = keys.large.usedBytes;
-      if (!this.#evict(keys, entry, evictsKeys)) continue;
+      const { usedBytes, coldBytes } = keys.large;
+      if (!this.#evict(keys, entry, evictsKeys, this.#evictsNames)) continue;
       this.#needsAnotherPass = true;
       if (!isCollection) continue;
       const hasLeft = keys.blocks.isCold(entry) || keys.type(entry) === 0;
       if (hasLeft) left -= keys.entries.valueLength(entry) / bytesPerVisit;
       // It leaves in parts, and may have more of them.
-      else if (keys.large.usedBytes < largeBytes) return false;
+      else if (keys.large.usedBytes < usedBytes || keys.large.coldBytes > coldBytes) return false;
     }
     if (this.#entry < keys.entries.end) return false;
     this.#entry = 0;

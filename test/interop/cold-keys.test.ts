@@ -76,6 +76,39 @@ describe('Small keys beyond memory', function () {
     cluster?.dispose();
   });
 
+  // It comes first, when the oldest keys are certain to be cold on every replica.
+  it('are repaired when a bit of a name has flipped, also in a snapshot [slow]', async () => {
+    const leader = await cluster.leaderOf(1);
+    const server = cluster.servers.find((each) => each !== leader.server)!;
+    const path = join(server.groupDirectory, 'live.db');
+    const save = () => eventually('a snapshot', async () => (await server.call('SAVE')) === 'OK');
+    const owned = (await leader.call('SCAN', 0, 'MATCH', 'key:*', 'COUNT', 5000)) as [
+      string,
+      string[],
+    ];
+    const name = owned[1].at(-1)!;
+    await untilCold();
+    await save();
+    const file = fs.openSync(path, 'r+');
+    for (const { index } of fs.readFileSync(path, 'latin1').matchAll(RegExp(name, 'g'))) {
+      fs.writeSync(file, 'j', index);
+    }
+    fs.closeSync(file);
+    await leader.call('SET', `{${name}}other`, 'makes the next snapshot differ');
+    await cluster.converged();
+    await save();
+    assert.equal(await leader.call('SETNX', name, 'new'), 0);
+    await eventually('the replica is rebuilt', () =>
+      /the replica rebuilds it.*has a damaged name.*replica started/s.test(server.log),
+    );
+    await eventually('it has the key', async () => {
+      const connection = await server.connect();
+      const replies = await connection.pipeline([['READONLY'], ['GET', name]]);
+      connection.close();
+      return replies[1] === valueAt(Number(name.slice(4)));
+    });
+  });
+
   it('are read, scanned, changed and expired by fetches', async () => {
     const extra = numbers.slice(0, 3000);
     await forAll((number) => ['SET', `extra:${number}`, 'x', 'PX', 6000], extra);
@@ -123,37 +156,5 @@ describe('Small keys beyond memory', function () {
     const backup = await runHolt(['backup', '--connect', cluster.server(1).address, '--to', to]);
     assert.equal(backup.code, 0, backup.stderr);
     assert.equal((await runHolt(['verify', to])).code, 0);
-  });
-
-  it('are repaired when a bit of a name has flipped, also in a snapshot [slow]', async () => {
-    const leader = await cluster.leaderOf(1);
-    const server = cluster.servers.find((each) => each !== leader.server)!;
-    const path = join(server.groupDirectory, 'live.db');
-    const save = () => eventually('a snapshot', async () => (await server.call('SAVE')) === 'OK');
-    const owned = (await leader.call('SCAN', 0, 'MATCH', 'key:*', 'COUNT', 5000)) as [
-      string,
-      string[],
-    ];
-    const name = owned[1].at(-1)!;
-    await untilCold();
-    await save();
-    const file = fs.openSync(path, 'r+');
-    for (const { index } of fs.readFileSync(path, 'latin1').matchAll(RegExp(name, 'g'))) {
-      fs.writeSync(file, 'j', index);
-    }
-    fs.closeSync(file);
-    await leader.call('SET', `{${name}}other`, 'makes the next snapshot differ');
-    await cluster.converged();
-    await save();
-    assert.equal(await leader.call('SETNX', name, 'new'), 0);
-    await eventually('the replica is rebuilt', () =>
-      /the replica rebuilds it.*has a damaged name.*replica started/s.test(server.log),
-    );
-    await eventually('it has the key', async () => {
-      const connection = await server.connect();
-      const replies = await connection.pipeline([['READONLY'], ['GET', name]]);
-      connection.close();
-      return replies[1] === valueAt(Number(name.slice(4)));
-    });
   });
 });

@@ -125,14 +125,22 @@ describe('Values beyond the memory for them', () => {
     ['SADD', 'large', 'name'],
     ['ZADD', 'large', '1', 'name'],
   ]) {
-    it(`are none where elements fill it: ${command[0]}`, async () => {
+    it(`include elements, until their fingerprints fill it: ${command[0]} [slow]`, async () => {
       harness.raiseVersion();
-      for (let i = 0; !budget.isExhausted; i++) {
-        assert(i < 5000, `${budget.neededBytes} bytes are needed after ${i} commands`);
-        const names = Array.from({ length: 20 }, (_, at) => `${i}:${at}`.padEnd(60, '.'));
-        harness.runBatch(names.map((name) => command.map((word) => word.replace('name', name))));
-        if (i % 100 === 0) await turn();
+      let count = 0;
+      while (!budget.isExhausted) {
+        assert(count < 250_000, `${budget.neededBytes} bytes are needed for ${count} elements`);
+        const names = Array.from({ length: 10_000 }, () => `${count++}`.padEnd(60, '.'));
+        const words = names.flatMap((name) =>
+          command.slice(2).map((it) => it.replace('name', name)),
+        );
+        harness.run(...command.slice(0, 2), ...words);
+        for (let i = 0; budget.isFull && budget.usedBytes > 1.1 * budget.neededBytes; i++) {
+          assert(i < 10_000, `${budget.usedBytes} bytes stay in memory`);
+          await turn();
+        }
       }
+      assert(budget.dataBytes > 3 * limitBytes, `${budget.dataBytes} bytes of data have filled it`);
       harness.run('DEL', 'large');
       harness.run('SET', 'short', '1');
       await comeToRest();

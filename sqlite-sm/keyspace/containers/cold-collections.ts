@@ -21,6 +21,8 @@ import { unpackElements } from '../../storage/disk/element-pack.js';
 import { damaged } from '../../storage/disk/page-file.js';
 import { type CollectionOwner, numberValue } from './collection-data.js';
 import type { Collection } from './collection-type.js';
+import { IndexedElements } from './indexed-elements.js';
+import { PagedElements } from './paged/paged-elements.js';
 import { type LoadedCollection, RecentLoads } from './recent-loads.js';
 
 const ofStub = { checksum: numberBytes, wasPacked: numberBytes + 4, end: numberBytes + 5 };
@@ -44,8 +46,8 @@ export class ColdCollections {
 
   // ---------------------------------------------------------------------------- eviction
 
-  /** As `Blocks.leaveToFile`. To be called between two commands. */
-  evict(keys: Keys, entry: number): boolean {
+  /** As `Blocks.leaveToFile`, between two commands. `evictsNames` is as in `Eviction`. */
+  evict(keys: Keys, entry: number, evictsNames = false): boolean {
     const { blocks, entries } = keys;
     if (blocks.isCold(entry) || !this.#owner.cold.readsElements) return false;
     const length = entries.valueLength(entry);
@@ -55,7 +57,7 @@ export class ColdCollections {
         ? length >= valueInFileBytesMin
         : large.leavesInParts !== true && (large.leavableBytes ?? 0) > 0;
     if (!mayLeave || !blocks.isEvictable(entry)) {
-      return large !== undefined && this.evictParts(keys, entry);
+      return large !== undefined && this.evictParts(keys, entry, evictsNames);
     }
     if (blocks.takeUse(entry)) return true;
     const byteLength = Math.max(valueInFileBytesMin, length + (large?.usedBytes ?? 0));
@@ -68,12 +70,18 @@ export class ColdCollections {
   }
 
   /** As `Large.evict`. */
-  evictParts(keys: Keys, entry: number): boolean {
-    const number = keys.collection(entry);
-    const large = keys.large.get(number);
-    if (large?.evict === undefined || !large.leavesInParts || !large.leavableBytes) return false;
+  evictParts(keys: Keys, entry: number, mayEvictNames = false): boolean {
     if (!this.#owner.cold.readsElements) return false;
-    const hasProgressed = large.evict(this.#evictionOf(keys, entry));
+    const number = keys.collection(entry);
+    let large = keys.large.get(number);
+    const evictsNames = mayEvictNames && keys.leavableMemberBytes > 0 && !!large?.pageableBytes;
+    if (evictsNames && large instanceof IndexedElements) {
+      large = PagedElements.of(large, this.#owner, codeOf(keys.type(entry)), number);
+      keys.large.set(number, large);
+    }
+    if (large?.evict === undefined || !large.leavesInParts) return false;
+    if (!large.leavableBytes && !evictsNames) return false;
+    const hasProgressed = large.evict(this.#evictionOf(keys, entry, evictsNames));
     keys.large.count(number);
     return hasProgressed;
   }
@@ -105,11 +113,13 @@ export class ColdCollections {
     return { from: -Infinity, to: Infinity, checksum, summary };
   }
 
-  #evictionOf(keys: Keys, entry: number): Eviction {
+  #evictionOf(keys: Keys, entry: number, evictsNames = false): Eviction {
     const { elements } = this.#owner;
     const storesSummaries = featuresAt(this.#owner.applyVersion()).coldStorage;
     return {
       savedWriteBack: elements.savedWriteBack,
+      isSaved: keys.blocks.isEvictable(entry),
+      evictsNames,
       storesSummaries,
       summarize: (range) => {
         if (!storesSummaries) return;

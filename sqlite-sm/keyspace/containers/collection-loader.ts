@@ -9,11 +9,15 @@ import { unpackRange } from '../../storage/disk/cold-range-rows.js';
 import { coldRangeKind } from '../../storage/disk/row-codec.js';
 import { type LoadedElement, unpackElements } from '../../storage/disk/row-unpacker.js';
 import type { Collections } from './collections.js';
+import { RangeCheck } from './range-check.js';
 
 interface Place {
   readonly keys: Keys;
   readonly entry: number;
 }
+
+/** One slice of eviction makes room for more than so many loaded elements. */
+const elementsPerEviction = 256;
 
 export class CollectionLoader {
   readonly #collections: Collections;
@@ -23,6 +27,9 @@ export class CollectionLoader {
   readonly #renamed = new Map<number, Place>();
   /** The collection that was loaded last. The next rows may have more of its elements. */
   #last: (Place & { readonly number: number }) | undefined;
+  /** By number, in the order of loading: collections whose elements may leave one by one. */
+  readonly #pageable = new Map<number, Place>();
+  readonly #check = new RangeCheck();
 
   constructor(collections: Collections) {
     this.#collections = collections;
@@ -52,11 +59,25 @@ export class CollectionLoader {
       if (first !== undefined) this.#load(first.collection, elements, isFull);
       elements = [];
     };
+    let count = 0;
     unpackElements(rows, (element) => {
+      if (this.#check.takes(element)) return;
+      count++;
       if (element.collection !== elements[0]?.collection) loadAll();
       elements.push(element);
     });
     loadAll();
+    if (isFull) this.#evictMembers(Math.ceil(count / elementsPerEviction));
+  }
+
+  /** Not all of a collection at once, because other groups of the thread would wait for seconds. */
+  #evictMembers(sliceCount: number): void {
+    let left = sliceCount;
+    for (const [number, { keys, entry }] of this.#pageable) {
+      while (left > 0 && this.#collections.cold.evictParts(keys, entry, true)) left--;
+      if (left === 0) return;
+      this.#pageable.delete(number);
+    }
   }
 
   #load(number: number, elements: readonly LoadedElement[], isFull: boolean): void {
@@ -82,6 +103,7 @@ export class CollectionLoader {
       }
     });
     if (isFull) while (cold.evictParts(keys, entry));
+    if (keys.large.get(number)?.pageableBytes) this.#pageable.set(number, place);
   }
 
   #findById(number: number): Place | undefined {

@@ -40,6 +40,9 @@ const checkpointBytesPerChange = 256;
 /** Gets the numbers of removed elements that had no other element between them. */
 export type OnRemoved = (numbers: readonly number[]) => void;
 
+/** `nameOf` makes a view, and is called where details alone do not decide. */
+export type IsBefore = (detail: number, nameOf: () => Buffer) => boolean;
+
 export class IndexedElements implements Large {
   readonly #hash: NameHash;
   readonly #undo: Undo;
@@ -92,6 +95,11 @@ export class IndexedElements implements Large {
     return new IndexedElements(this.#hash, this.#undo, this.#layout, this);
   }
 
+  /** @internal Another one for the same kind of elements. */
+  makeEmpty(): IndexedElements {
+    return new IndexedElements(this.#hash, this.#undo, this.#layout);
+  }
+
   /** As in `Slabs`. */
   copyRevocably(keepsCopies: (slabBytes: number) => boolean): this {
     return this.#store.slabs.copyRevocably(() => this.copy() as this, keepsCopies);
@@ -111,6 +119,11 @@ export class IndexedElements implements Large {
   get leavableBytes(): number {
     const { usedBytes } = this;
     return fitsOneLoad(usedBytes, this.count) ? usedBytes : 0;
+  }
+
+  /** @internal */
+  get pageableBytes(): number {
+    return this.#layout.isPageable ? this.usedBytes - this.leavableBytes : 0;
   }
 
   // --------------------------------------------------------------------- as NamedElements has them
@@ -186,6 +199,19 @@ export class IndexedElements implements Large {
     this.#unlink(element, this.#soughtHash);
     this.#undo.push(new Removal(this, element));
     this.#found = -1;
+  }
+
+  /**
+   * @internal Removes the element with the lowest number, between two commands. Returns the lowest
+   * number that is left, or infinity.
+   */
+  dropFirst(): number {
+    const { first } = this.#order;
+    assert(first !== undefined, 'There is an element to drop');
+    this.#unlink(first, this.#hashOf(first));
+    this.forget(first);
+    const next = this.#order.first;
+    return next === undefined ? Infinity : this.#store.numberOf(next);
   }
 
   /** Removes the elements from one rank up to another, which is excluded. */
@@ -298,7 +324,27 @@ export class IndexedElements implements Large {
     return this.#store.elementAt(this.#order.at(rank));
   }
 
+  /** @internal */
+  numberAt(rank: number): number {
+    return this.#store.numberOf(this.#order.at(rank));
+  }
+
+  /** @internal */
+  countBelow(number: number): number {
+    return this.#order.countBefore((element) => this.#store.numberOf(element) < number);
+  }
+
   // ---------------------------------------------------------------------------- ranks
+
+  /** @internal How many elements have a detail. */
+  get rankedCount(): number {
+    return this.#ranks?.length ?? 0;
+  }
+
+  /** @internal A view, valid until the next change. */
+  elementAtRank(rank: number): Element {
+    return this.#store.elementAt(this.#ranks!.at(rank));
+  }
 
   get firstDetail(): number | undefined {
     const first = this.#ranks?.first;
@@ -317,7 +363,7 @@ export class IndexedElements implements Large {
   }
 
   /** How many elements come before a bound in the order of details and names. */
-  countBefore(isBefore: (detail: number, nameOf: () => Buffer) => boolean): number {
+  countBefore(isBefore: IsBefore): number {
     if (this.#ranks === undefined) return 0;
     return this.#ranks.countBefore((element) =>
       isBefore(this.#store.detailOf(element), () => this.#store.elementAt(element).name as Buffer),
@@ -326,7 +372,7 @@ export class IndexedElements implements Large {
 
   /** A view, valid until the next change. */
   nameAtRank(rank: number): Buffer {
-    return this.#store.elementAt(this.#ranks!.at(rank)).name as Buffer;
+    return this.elementAtRank(rank).name as Buffer;
   }
 
   /** @internal Shows one element where it lies in memory. */

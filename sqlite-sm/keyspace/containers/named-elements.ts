@@ -2,8 +2,8 @@
 // the members of a set.
 //
 // Look for an element with `search`, then `put` or `remove` it. This class stores the change and
-// reports it for live.db. Few elements are packed and many have an index, which callers cannot tell
-// apart.
+// reports it for live.db. Few elements are packed, many have an index, and very many may be partly
+// cold. No result and no price depends on that.
 
 import type { Buffer } from 'node:buffer';
 import { type Element, makeElement, type OnStored } from '../../base/element.js';
@@ -18,6 +18,7 @@ import {
   packedBytesMax,
   packedCountMax,
 } from './packed-elements.js';
+import { PagedElements } from './paged/paged-elements.js';
 
 /** When one of so many elements stays, those that stay are made anew. */
 const stayingShare = 16;
@@ -28,6 +29,7 @@ const removedFromBytesMax = 64 * 1024;
 /** A collection with more elements has an index on every replica. */
 export const smallCountMax = 1024;
 
+type ManyElements = IndexedElements | PagedElements;
 type MakeIndex = (data: CollectionData, layout: PackedLayout) => IndexedElements;
 
 const makeUsualIndex: MakeIndex = ({ owner }, layout) =>
@@ -36,7 +38,7 @@ const makeUsualIndex: MakeIndex = ({ owner }, layout) =>
 export class NamedElements {
   readonly #data: CollectionData;
   readonly #layout: PackedLayout;
-  #held: PackedElements | IndexedElements | undefined;
+  #held: PackedElements | ManyElements | undefined;
   #released: { readonly count: number; readonly reload: () => Large } | undefined;
   readonly #makeIndex: MakeIndex;
   #hasChanged = false;
@@ -47,7 +49,7 @@ export class NamedElements {
     this.#makeIndex = makeIndex;
     this.#data = data;
     this.#layout = layout;
-    const large = data.large as IndexedElements | undefined;
+    const large = data.large as ManyElements | undefined;
     this.#held = large ?? new PackedElements(data, layout);
   }
 
@@ -55,8 +57,8 @@ export class NamedElements {
     return (this.#held ?? this.#released!).count;
   }
 
-  get #elements(): PackedElements | IndexedElements {
-    return this.#held ?? (this.#released!.reload() as IndexedElements);
+  get #elements(): PackedElements | ManyElements {
+    return this.#held ?? (this.#released!.reload() as ManyElements);
   }
 
   /** @internal For a reader: drops the index, which `reload` provides for each further use. */
@@ -66,7 +68,13 @@ export class NamedElements {
     this.#data.large = undefined;
   }
 
-  /** Many elements, which have an index. */
+  /** @internal Undefined if the elements are packed. */
+  get many(): ManyElements | undefined {
+    const elements = this.#elements;
+    return elements instanceof PackedElements ? undefined : elements;
+  }
+
+  /** Many elements, which have an index and are all in memory. */
   get indexed(): IndexedElements | undefined {
     return this.#elements instanceof IndexedElements ? this.#elements : undefined;
   }
@@ -119,7 +127,7 @@ export class NamedElements {
   /** Removes the element that was found just now. */
   remove(): void {
     // Small collections are emptied in other ways, depending on how they lie in memory.
-    if ((this.indexed?.count ?? 0) > smallCountMax) this.#chargeChange(this.detail !== undefined);
+    if ((this.many?.count ?? 0) > smallCountMax) this.#chargeChange(this.detail !== undefined);
     this.#data.remove(this.#elements.number);
     this.#elements.remove();
     // Each further removal would copy all that is packed.
@@ -169,19 +177,24 @@ export class NamedElements {
   /** As in `Collection`. */
   measure(): Size {
     let [count, byteLength, longest] = [0, 0, 0];
-    this.#elements.visit((_, start, __, end) => {
+    const add = (length: number): void => {
       count++;
-      byteLength += end - start;
-      if (end - start > longest) longest = end - start;
-    });
+      byteLength += length;
+      if (length > longest) longest = length;
+    };
+    const elements = this.#elements;
+    if (elements instanceof PagedElements) elements.visitLengths(add);
+    else elements.visit((_, start, __, end) => add(end - start));
     const mayBePacked = count <= packedCountMax && byteLength - longest <= packedBytesMax;
     return { count, byteLength, mayBePacked };
   }
 
   /** As in `Collection`. */
   load(element: Element): void {
-    const { indexed } = this;
-    if (indexed !== undefined && this.#data.owner.undo.isAside) return indexed.load(element);
+    const { many } = this;
+    const { undo, elements } = this.#data.owner;
+    const isFinal = many instanceof PagedElements ? elements.nextWriteBack === 0 : undo.isAside;
+    if (many !== undefined && isFinal) return many.load(element);
     this.#elements.seekEnd(element.name);
     this.#put(element);
   }
@@ -190,9 +203,10 @@ export class NamedElements {
    * Removes the elements from one rank up to another, which is excluded. There must be an index.
    */
   removeRanks(first: number, end: number, mayRebuild = true): void {
-    const indexed = this.#elements as IndexedElements;
+    const indexed = this.#elements as ManyElements;
     if (first >= end) return;
-    if (mayRebuild && stayingShare * (this.count - (end - first)) < this.count) {
+    const areFewLeft = stayingShare * (this.count - (end - first)) < this.count;
+    if (mayRebuild && areFewLeft && indexed instanceof IndexedElements) {
       const kept: Element[] = [];
       indexed.walkRanks(0, (element) => kept.length < first && kept.push(element) > 0);
       indexed.walkRanks(end, (element) => kept.push(element) > 0);

@@ -24,6 +24,8 @@ export interface PackedLayout {
   readonly listedFrom?: number;
   /** @internal The ranks of an index follow the names alone, so it cannot search by detail. */
   readonly isRankedByName?: true;
+  /** @internal Many such elements may leave memory one by one (paged/). */
+  readonly isPageable?: true;
 }
 
 const detailBytes = 8;

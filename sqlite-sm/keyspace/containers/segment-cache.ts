@@ -2,9 +2,8 @@
 // page. This knows which segments have their page in memory, and gets the others from live.db.
 
 import type { Buffer } from 'node:buffer';
-import { type ColdData, type ColdReader, CopyOutdated } from '../../base/cold-data.js';
-import { damaged } from '../../storage/disk/page-file.js';
-import type { CollectionOwner } from './collection-data.js';
+import type { ColdData, ColdReader } from '../../base/cold-data.js';
+import { type CopySource, RowSource, type SegmentHome } from './row-source.js';
 
 /** Only tests change these, and only lower them. */
 export const segmentLimits = {
@@ -44,25 +43,6 @@ export interface CachedSegment {
   beforeEviction?(): void;
 }
 
-/** Where a collection has its rows. */
-export interface SegmentHome {
-  readonly owner: Pick<CollectionOwner, 'undo' | 'budget' | 'cold' | 'elements' | 'recount'>;
-  readonly typeCode: number;
-  readonly collection: number;
-}
-
-/**
- * The result of COPY has no rows until the next write-back, and reads those of its sources, the
- * oldest first. live.db makes the copy before it applies later changes of a source. So when the
- * rows of one source do not match, the next collection has them.
- */
-interface CopySource {
-  readonly collection: number;
-  /** The write-back that copies the rows; 0 once they have not matched. */
-  writeBack: number;
-  readonly older: CopySource | undefined;
-}
-
 export class SegmentCache<Segment extends CachedSegment> {
   readonly home: SegmentHome;
   /** The memory of the pages, and what the others would take. */
@@ -72,33 +52,21 @@ export class SegmentCache<Segment extends CachedSegment> {
   readonly #hot = new Set<Segment>();
   /** Of cold segments. `failed`: the rows did not match. */
   #reads: Map<Segment, ColdData | 'failed'> | undefined;
-  #source: CopySource | undefined;
-  /** Of a copy without a key: the first write-back that may delete rows which it needs. */
-  #frozenAt: number | undefined;
+  readonly #rows: RowSource;
 
-  constructor(home: SegmentHome) {
+  constructor(home: SegmentHome, rows = new RowSource(home)) {
     this.home = home;
+    this.#rows = rows;
   }
 
   /** Without segments. `collection` is as in `Large.copyAs`. */
   copy(collection: number | undefined): SegmentCache<Segment> {
-    const { home, nextWriteBack: writeBack } = this;
-    const copy = new SegmentCache<Segment>({ ...home, collection: collection ?? home.collection });
-    const older = this.#ifUnsaved(this.#source);
-    copy.#source =
-      collection === undefined ? older : { collection: home.collection, writeBack, older };
-    if (collection === undefined) copy.#frozenAt = this.#frozenAt ?? writeBack;
-    return copy;
+    const rows = this.#rows.copy(collection);
+    return new SegmentCache<Segment>(rows.home, rows);
   }
 
   get nextWriteBack(): number {
     return this.home.owner.elements.nextWriteBack;
-  }
-
-  #ifUnsaved(source: CopySource | undefined): CopySource | undefined {
-    return source && source.writeBack > this.home.owner.elements.savedWriteBack
-      ? source
-      : undefined;
   }
 
   // ---------------------------------------------------------------------------- accounting
@@ -132,7 +100,7 @@ export class SegmentCache<Segment extends CachedSegment> {
 
   /** For changes of memory that `Keyspace.save` does not see. */
   recount(): void {
-    if (this.#frozenAt === undefined) this.home.owner.recount(this.home.collection);
+    this.#rows.recount();
   }
 
   // ---------------------------------------------------------------------------- reading
@@ -142,11 +110,11 @@ export class SegmentCache<Segment extends CachedSegment> {
     const { cold, budget } = this.home.owner;
     while (segment.page === undefined) {
       const data = this.coldData(segment);
-      if (data === undefined) throw this.#failure(segment);
+      if (data === undefined) throw this.#rows.failure(segment.firstNumber, segment.lastNumber);
       budget.noteWork(readSteps);
       data.keep(cold.read(data, following));
     }
-    if (this.#frozenAt === undefined) this.#borrow(segment);
+    if (this.#rows.hasKey) this.#borrow(segment);
     return segment.page;
   }
 
@@ -157,8 +125,7 @@ export class SegmentCache<Segment extends CachedSegment> {
     const known = this.#reads.get(segment);
     if (known !== undefined) return known === 'failed' ? undefined : known;
     const { typeCode } = this.home;
-    let source = this.#ifUnsaved(this.#source);
-    while (this.#ifUnsaved(source?.older) !== undefined) source = source!.older;
+    const { source } = this.#rows;
     const { collection } = source ?? this.home;
     const data: ColdData = {
       rows: { typeCode, collection, from: segment.firstNumber, to: segment.lastNumber + 1 },
@@ -179,21 +146,15 @@ export class SegmentCache<Segment extends CachedSegment> {
       this.setPage(segment, page);
       segment.isUsed = true;
       // Eviction does not visit a copy without a key.
-      if (this.#frozenAt !== undefined) this.#borrow(segment);
+      if (!this.#rows.hasKey) this.#borrow(segment);
       this.recount();
     } else if (source === undefined) {
       // The key may have been deleted during the fetch, so only the next read reports damage.
       this.#reads!.set(segment, 'failed');
     } else {
-      source.writeBack = 0;
+      this.#rows.reject(source);
       this.#reads!.delete(segment);
     }
-  }
-
-  #failure({ firstNumber, lastNumber }: Segment): Error {
-    if (this.nextWriteBack > (this.#frozenAt ?? Infinity)) return new CopyOutdated();
-    const rows = `rows ${firstNumber} to ${lastNumber} of collection ${this.home.collection}`;
-    return damaged(`${rows} do not match their checksum`);
   }
 
   // ---------------------------------------------------------------------------- eviction

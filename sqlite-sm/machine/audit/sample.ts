@@ -30,7 +30,7 @@ const goldenSection = (Math.sqrt(5) - 1) / 2;
 
 type Walkable = Pick<Collection, 'walk'>;
 
-/** A walk through a collection. That of a stream or list may be interrupted by a `ColdMiss`. */
+/** A walk through a collection. That of a large one may be interrupted by a `ColdMiss`. */
 interface Walk {
   readonly collection: Walkable;
   /** Returns what is hashed later if the collection is large. */
@@ -55,7 +55,7 @@ export class Sample {
   /** Through the beginning of the last key. */
   #walk: Walk | undefined;
   readonly #kept: Walkable[] = [];
-  /** Chooses the part of a long stream or list. */
+  /** Chooses the part of a large collection. */
   readonly #place: number;
   #nextElement = Number.NEGATIVE_INFINITY;
   #steps = 0;

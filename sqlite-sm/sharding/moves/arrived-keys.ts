@@ -17,7 +17,7 @@ import { type KeyPiece, unpackPieces } from './moved-keys.js';
 
 /**
  * Only keys of `slots` may be among them. Returns false if the move has to begin again, because a
- * stream or list has expired here, or was emptied, before all of its pieces came.
+ * collection has expired here, or was emptied, before all of its pieces came.
  */
 export function putArrivedKeys(
   keyspace: Keyspace,

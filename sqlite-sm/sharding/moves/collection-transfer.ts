@@ -1,4 +1,4 @@
-// Sends a long stream or list to another group while it changes, without ever beginning again.
+// Sends a large collection to another group while it changes, without ever beginning again.
 //
 //   numbers  ├── sent; their changes are recorded ──┤ next ├── not sent yet ──┤ ◀─ XADD, RPUSH
 //

@@ -35,7 +35,7 @@ export type KeyPiece =
       readonly head: MovedHead;
       readonly elements: readonly Element[];
     }
-  /** Changes of a stream or list in earlier pieces: see `Collection.patch`. */
+  /** Changes of a collection in earlier pieces: see `Collection.patch`. */
   | {
       readonly kind: 'patch';
       readonly head: MovedHead;

@@ -5,7 +5,7 @@
 //   the rest of a long collection           ┘
 //
 // The target has everything as of now when there is no next batch. A key that changes after it was
-// sent is sent again, but of a long stream or list only the changes (collection-transfer.ts). None
+// sent is sent again, but of a large collection only the changes (collection-transfer.ts). None
 // of this is state: it lives and ends with the leader that makes the copy, and the next leader
 // begins anew.
 

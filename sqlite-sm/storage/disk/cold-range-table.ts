@@ -129,9 +129,11 @@ export function verifyColdRanges(database: Database): void {
   const reader = new ElementReader(database);
   for (const range of readColdRanges(database)) {
     const isWhole = range.from === -Infinity && range.to === Infinity;
-    const elements = isWhole
-      ? reader.iterate(range.typeCode, range.collection)
-      : unpackElements(reader.readRange(range));
+    // Only a segment is known to be small.
+    const isSegment = !isWhole && range.summary.length > 0;
+    const elements = isSegment
+      ? unpackElements(reader.readRange(range))
+      : reader.iterate(range.typeCode, range.collection, range.from, range.to);
     if (checksumOfAll(elements) === range.checksum) continue;
     throw damaged(`the elements of collection ${range.collection} do not match their checksum`);
   }

@@ -44,25 +44,26 @@ export function packElements(elements: readonly Element[]): Buffer {
 /** Names and values are views of `bytes`. */
 export function unpackElements(bytes: Buffer): Element[] {
   const elements: Element[] = [];
-  const { buffer, byteOffset, length } = bytes;
-  const fields = new DataView(buffer, byteOffset, length);
-  for (let at = 0; at < length; ) {
-    const detail = fields.getFloat64(at + 8, true);
-    const nameLength = fields.getUint32(at + 16, true);
-    const valueLength = fields.getInt32(at + 20, true);
-    const nameStart = byteOffset + at + headBytes;
-    const end = at + headBytes + nameLength + Math.max(0, valueLength);
-    elements.push(
-      makeElement(
-        fields.getFloat64(at, true),
-        viewOf(buffer, nameStart, nameLength),
-        valueLength < 0 ? undefined : viewOf(buffer, nameStart + nameLength, valueLength),
-        Number.isNaN(detail) ? undefined : detail,
-      ),
-    );
-    at = end;
+  for (let at = 0; at < bytes.length; ) {
+    const element = unpackElementAt(bytes, at);
+    elements.push(element);
+    at += headBytes + element.name.length + (element.value?.length ?? 0);
   }
   return elements;
+}
+
+/** As `unpackElements`, for the one at this offset. */
+export function unpackElementAt(bytes: Buffer, at: number): Element {
+  const detail = bytes.readDoubleLE(at + 8);
+  const nameLength = bytes.readUInt32LE(at + 16);
+  const valueLength = bytes.readInt32LE(at + 20);
+  const nameStart = bytes.byteOffset + at + headBytes;
+  return makeElement(
+    bytes.readDoubleLE(at),
+    viewOf(bytes.buffer, nameStart, nameLength),
+    valueLength < 0 ? undefined : viewOf(bytes.buffer, nameStart + nameLength, valueLength),
+    Number.isNaN(detail) ? undefined : detail,
+  );
 }
 
 /** The offset of the first element from `start` on that has at least this number, or the end. */

@@ -42,11 +42,15 @@ export class ElementReader {
     return packElements(rows.map(decoderOf(typeCode, collection)));
   }
 
-  /** @internal As `read`, without having all rows in memory. */
-  *iterate(typeCode: number, collection: number): Generator<Element, void, void> {
+  /** @internal As `read`, without having all rows in memory. `to` is excluded. */
+  *iterate(
+    typeCode: number,
+    collection: number,
+    from = -Infinity,
+    to = Infinity,
+  ): Generator<Element, void, void> {
     const decode = decoderOf(typeCode, collection);
-    for (const row of this.#statementOf(typeCode).iterate(collection, -Infinity, Infinity))
-      yield decode(row);
+    for (const row of this.#statementOf(typeCode).iterate(collection, from, to)) yield decode(row);
   }
 
   #statementOf(typeCode: number): RowStatement<Row> {

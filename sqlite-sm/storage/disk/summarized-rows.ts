@@ -1,5 +1,6 @@
 // The elements of chosen collections, for a start: by collection and number, with each cold range
-// in the place of its elements, whose pages are not read.
+// in the place of its elements, whose pages are not read. A range without a summary has only a
+// checksum. It comes before its elements and again behind them.
 
 import type { MachineFile } from '../../base/effects.js';
 import type { Database } from '../database.js';
@@ -72,6 +73,10 @@ export class SummarizedRows implements PageRows {
       for (let range = this.#range; range?.collection === collection; range = this.#nextRange()) {
         if (from < range.from) yield* elements.between(collection, from, range.from);
         yield range;
+        if (range.summary.length === 0) {
+          yield* elements.between(collection, range.from, range.to);
+          yield range;
+        }
         from = range.to;
       }
       if (from < Infinity) yield* elements.between(collection, from, Infinity);

@@ -2,7 +2,7 @@
 // at which it expires.
 
 import { Buffer } from 'node:buffer';
-import type { Element, OnStored } from '../../base/element.js';
+import type { Element, NumberRange, OnStored } from '../../base/element.js';
 import { featuresAt } from '../../base/versions.js';
 import type { CollectionData, ElementNote } from '../../keyspace/containers/collection-data.js';
 import type {
@@ -12,6 +12,7 @@ import type {
   Size,
 } from '../../keyspace/containers/collection-type.js';
 import { NamedElements, walkCounted } from '../../keyspace/containers/named-elements.js';
+import * as parts from '../../keyspace/containers/named-parts.js';
 import type { PackedLayout } from '../../keyspace/containers/packed-elements.js';
 
 /**
@@ -32,7 +33,7 @@ const timedForm = 2;
 /** Counting the fields and finding the first to expire also pass all times. */
 const timedPasses = 3;
 
-const layout: PackedLayout = { hasValues: true };
+const layout: PackedLayout = { hasValues: true, isPageable: true };
 
 export const hashType: CollectionType<Hash> = {
   code: 2,
@@ -152,6 +153,26 @@ export class Hash implements Collection, Expiring {
 
   load(element: Element): void {
     this.#fields.load(element);
+  }
+
+  /** @internal */
+  rangeInMemory(from: number): NumberRange {
+    return parts.rangeInMemory(this.#fields, from);
+  }
+
+  /** @internal */
+  excerpts(_: number, place: number): Pick<Collection, 'walk'>[] | undefined {
+    return parts.excerpts(this.#fields, this.data, place);
+  }
+
+  /** @internal */
+  measureFrom(from: number): Pick<Size, 'count' | 'byteLength'> {
+    return parts.measureFrom(this.#fields, from);
+  }
+
+  /** @internal */
+  patch(removed: readonly NumberRange[], elements: readonly Element[]): void {
+    parts.patch(this.#fields, this.data, removed, elements);
   }
 
   // ---------------------------------------------------------------------------- times

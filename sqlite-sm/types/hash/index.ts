@@ -3,6 +3,7 @@
 import { Buffer } from 'node:buffer';
 import { featureVersions } from '../../base/versions.js';
 import type { CollectionDefinition } from '../definition.js';
+import { coldMembers } from '../shared/cold-members.js';
 import { unorderedParts } from '../shared/compared-parts.js';
 import { Digest, sha1 } from '../shared/digest.js';
 import { pagesOf, type Rebuild, rebuildByAdding } from '../shared/rebuild.js';
@@ -27,6 +28,7 @@ export const hashDefinition: CollectionDefinition<Hash> = {
     ...hashVariantCommands,
   ],
   applyVersionOf: () => featureVersions.collections,
+  patchVersion: featureVersions.coldMembers,
   rdbTypes: hashRdbTypes,
   load: loadHash,
   dump: dumpHash,
@@ -43,6 +45,7 @@ export const hashDefinition: CollectionDefinition<Hash> = {
     digest.xor(field.bytes);
     return true;
   },
+  coldData: coldMembers,
   verbatimWrites: 'hmset hset',
   effectRules: hashEffectRules,
   replicate: replicateHash,

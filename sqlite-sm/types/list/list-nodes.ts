@@ -10,7 +10,7 @@ import type { Buffer } from 'node:buffer';
 import type { ColdData } from '../../base/cold-data.js';
 import type { NumberRange } from '../../base/element.js';
 import { lowerBound } from '../../base/lower-bound.js';
-import type { SegmentHome } from '../../keyspace/containers/segment-cache.js';
+import type { SegmentHome } from '../../keyspace/containers/row-source.js';
 import { type ElementBlock, endOf, type Positions } from '../../memory/element-block.js';
 import { seekElement } from '../../memory/listpack.js';
 import { ListNode, NodeSequence } from '../../memory/node-sequence.js';

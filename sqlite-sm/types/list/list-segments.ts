@@ -1,7 +1,8 @@
 // The segments of one list, by the ids that its cold nodes have.
 
 import assert from 'node:assert/strict';
-import { SegmentCache, type SegmentHome } from '../../keyspace/containers/segment-cache.js';
+import type { SegmentHome } from '../../keyspace/containers/row-source.js';
+import { SegmentCache } from '../../keyspace/containers/segment-cache.js';
 import type { ListNode } from '../../memory/node-sequence.js';
 import { type Extent, type ListPage, ListSegment } from './list-segment.js';
 

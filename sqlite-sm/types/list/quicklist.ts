@@ -19,7 +19,7 @@
 
 import { Buffer } from 'node:buffer';
 import type { ColdRange, Element, NumberRange } from '../../base/element.js';
-import type { SegmentHome } from '../../keyspace/containers/segment-cache.js';
+import type { SegmentHome } from '../../keyspace/containers/row-source.js';
 import {
   type ChangedBlock,
   type ElementBlock,

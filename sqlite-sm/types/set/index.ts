@@ -2,6 +2,7 @@
 
 import { featureVersions } from '../../base/versions.js';
 import type { CollectionDefinition } from '../definition.js';
+import { coldMembers } from '../shared/cold-members.js';
 import { unorderedParts } from '../shared/compared-parts.js';
 import { elementsOf, restore, rewrite } from '../shared/effects.js';
 import { rebuildByAdding } from '../shared/rebuild.js';
@@ -15,6 +16,7 @@ export const setDefinition: CollectionDefinition<PlainSet> = {
   module: undefined,
   commands: [...setMemberCommands, ...setCombinations],
   applyVersionOf: () => featureVersions.collections,
+  patchVersion: featureVersions.coldMembers,
   rdbTypes: setRdbTypes,
   load: loadSet,
   dump: dumpSet,
@@ -26,6 +28,7 @@ export const setDefinition: CollectionDefinition<PlainSet> = {
     digest.xor(name);
     return true;
   },
+  coldData: coldMembers,
   verbatimWrites: 'sadd smove srem',
   effectRules: { spop: rewrite(({ reply }, key) => ['SREM', key, ...elementsOf(reply)]) },
   replicate: (log, key, set) => restore(log, key, (writer) => dumpSet(writer, set)),

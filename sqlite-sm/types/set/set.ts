@@ -2,7 +2,7 @@
 // order.
 
 import { Buffer } from 'node:buffer';
-import type { Element, OnStored } from '../../base/element.js';
+import type { Element, NumberRange, OnStored } from '../../base/element.js';
 import { parseInteger } from '../../base/integers.js';
 import type { CollectionData } from '../../keyspace/containers/collection-data.js';
 import type {
@@ -15,6 +15,7 @@ import {
   NamedElements,
   walkCounted,
 } from '../../keyspace/containers/named-elements.js';
+import * as parts from '../../keyspace/containers/named-parts.js';
 import type { PackedLayout } from '../../keyspace/containers/packed-elements.js';
 import type { Large } from '../../memory/large-values.js';
 
@@ -27,7 +28,7 @@ const intsetForm = 0;
 const listpackForm = 1;
 const hashtableForm = 2;
 
-const layout: PackedLayout = { hasValues: false };
+const layout: PackedLayout = { hasValues: false, isPageable: true };
 
 export const setType: CollectionType<PlainSet> = {
   code: 4,
@@ -110,7 +111,7 @@ export class PlainSet implements Collection {
   take(ranks: readonly number[]): Buffer[] {
     const { budget } = this.data.owner;
     budget.visit(ranks.length);
-    const { indexed, count } = this.#members;
+    const { many: indexed, count } = this.#members;
     const members = ranks.map((rank) => {
       const member = this.at(rank);
       budget.copy(member.length);
@@ -159,6 +160,26 @@ export class PlainSet implements Collection {
 
   load(element: Element): void {
     this.#members.load(element);
+  }
+
+  /** @internal */
+  rangeInMemory(from: number): NumberRange {
+    return parts.rangeInMemory(this.#members, from);
+  }
+
+  /** @internal */
+  excerpts(_: number, place: number): Pick<Collection, 'walk'>[] | undefined {
+    return parts.excerpts(this.#members, this.data, place);
+  }
+
+  /** @internal */
+  measureFrom(from: number): Pick<Size, 'count' | 'byteLength'> {
+    return parts.measureFrom(this.#members, from);
+  }
+
+  /** @internal */
+  patch(removed: readonly NumberRange[], elements: readonly Element[]): void {
+    parts.patch(this.#members, this.data, removed, elements);
   }
 
   #formWith(member: Uint8Array): number {

@@ -1,5 +1,6 @@
 // The operands of commands such as SUNION, which opens any number of collections at once.
 
+import { Buffer } from 'node:buffer';
 import type { Collection } from '../../keyspace/containers/collection-type.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Large } from '../../memory/large-values.js';
@@ -22,7 +23,8 @@ export function releaseIfCold({ keys, collections }: Keyspace, operand: Operand)
   });
 }
 
-/** Also true of a set without members. */
-export function isReleased({ data }: Operand): boolean {
-  return data.large === undefined && data.start === data.end;
+/** A view would keep the memory of a cold operand, however few of its members are wanted. */
+export function keptName({ data }: Operand, name: Buffer): Buffer {
+  const isReleased = data.large === undefined && data.start === data.end;
+  return isReleased || data.large?.isPaged ? Buffer.from(name) : name;
 }

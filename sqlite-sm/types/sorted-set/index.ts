@@ -10,6 +10,7 @@ import { Digest } from '../shared/digest.js';
 import { restore } from '../shared/effects.js';
 import { rebuildByAdding } from '../shared/rebuild.js';
 import { sortedSetChanges } from './commands/changes.js';
+import { coldRanks } from './commands/cold-ranks.js';
 import { sortedSetCombinations } from './commands/combinations.js';
 import { geoPoints } from './commands/geo/points.js';
 import { geoSearches } from './commands/geo/searches.js';
@@ -35,6 +36,7 @@ export const sortedSetDefinition: CollectionDefinition<SortedSet> = {
     ...geoSearches,
   ],
   applyVersionOf: () => featureVersions.collections,
+  patchVersion: featureVersions.coldMembers,
   rdbTypes: sortedSetRdbTypes,
   load: loadSortedSet,
   dump: dumpSortedSet,
@@ -50,6 +52,7 @@ export const sortedSetDefinition: CollectionDefinition<SortedSet> = {
     digest.xor(member.bytes);
     return true;
   },
+  coldData: coldRanks,
   verbatimWrites: 'zpopmax zpopmin zrem zremrangebyrank',
   effectRules: sortedSetEffectRules,
   replicate: (log, key, set) => restore(log, key, (writer) => dumpSortedSet(writer, set)),

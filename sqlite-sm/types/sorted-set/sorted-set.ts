@@ -5,7 +5,7 @@
 // were added.
 
 import { Buffer } from 'node:buffer';
-import type { Element, OnStored } from '../../base/element.js';
+import type { Element, NumberRange, OnStored } from '../../base/element.js';
 import { featuresAt } from '../../base/versions.js';
 import type { CollectionData, ElementNote } from '../../keyspace/containers/collection-data.js';
 import type {
@@ -19,7 +19,9 @@ import {
   smallCountMax,
   walkCounted,
 } from '../../keyspace/containers/named-elements.js';
+import * as parts from '../../keyspace/containers/named-parts.js';
 import { type PackedLayout, packedCountMax } from '../../keyspace/containers/packed-elements.js';
+import { PagedElements } from '../../keyspace/containers/paged/paged-elements.js';
 import type { Large } from '../../memory/large-values.js';
 
 /**
@@ -32,7 +34,7 @@ const listpackBytesMax = 64;
 const skiplistForm = 1;
 const doublingsPerChange = 2;
 
-const layout: PackedLayout = { hasValues: false };
+const layout: PackedLayout = { hasValues: false, isPageable: true };
 
 export const sortedSetType: CollectionType<SortedSet> = {
   code: 5,
@@ -56,6 +58,8 @@ export interface ScoredMember {
 export interface Bound {
   /** `memberOf` makes a view: it is called where scores alone do not decide. */
   isAfter(score: number, memberOf: () => Buffer): boolean;
+  /** What `isAfter` compares members with, if it does. */
+  readonly member?: Buffer;
 }
 
 /** In a reply: a copy of its bytes, its score, and the pair of both. */
@@ -117,15 +121,19 @@ export class SortedSet implements Collection {
   /** The rank of a member, from 0; undefined when there is none. */
   rank(member: Buffer): number | undefined {
     const score = this.score(member);
-    return score === undefined ? undefined : this.countBefore(before({ member, score }));
+    return score === undefined ? undefined : this.countBefore(before({ member, score }), score);
   }
 
-  /** The number of members before the bound. */
-  countBefore(bound: Bound): number {
+  /** The number of members before the bound. `tie`: the only score at which it compares them. */
+  countBefore(bound: Bound, tie?: number): number {
     this.#chargeOrder();
-    const { indexed } = this.#members;
+    const { many: indexed } = this.#members;
     if (indexed !== undefined) {
-      return indexed.countBefore((score, memberOf) => bound.isAfter(score, memberOf));
+      const { member: name } = bound;
+      return indexed.countBefore(
+        (score, memberOf) => bound.isAfter(score, memberOf),
+        name === undefined || tie === undefined ? undefined : { detail: tie, name },
+      );
     }
     const members = this.#inOrder();
     const end = members.findIndex(({ score, member }) => !bound.isAfter(score, () => member));
@@ -139,10 +147,10 @@ export class SortedSet implements Collection {
    */
   countBeforeByLex(bound: Bound): number {
     this.#chargeOrder();
-    const { indexed } = this.#members;
+    const { many: indexed } = this.#members;
     const isSorted = indexed !== undefined && indexed.firstDetail === indexed.lastDetail;
     if (isSorted || !featuresAt(this.data.owner.applyVersion()).layoutFreeLexRanges) {
-      return this.countBefore(bound);
+      return this.countBefore(bound, isSorted ? indexed.firstDetail : undefined);
     }
     // Redis searches small sets from the front, too.
     const isLinear = this.count <= listpackMembersMax;
@@ -159,7 +167,7 @@ export class SortedSet implements Collection {
   /** Copies of the members from one rank up to another, which is excluded. */
   slice(first: number, end: number): ScoredMember[] {
     this.#chargeOrder();
-    const { indexed } = this.#members;
+    const { many: indexed } = this.#members;
     const { budget } = this.data.owner;
     if (indexed === undefined) {
       const found = this.#inOrder().slice(first, end);
@@ -183,7 +191,7 @@ export class SortedSet implements Collection {
     onMember: (score: number, member: Uint8Array) => boolean,
   ): void {
     this.#chargeOrder();
-    const { indexed } = this.#members;
+    const { many: indexed } = this.#members;
     const { budget } = this.data.owner;
     let visited = 0;
     if (indexed === undefined) {
@@ -194,10 +202,11 @@ export class SortedSet implements Collection {
           return onMember(score, member);
         });
     } else if (end > first) {
-      indexed.walkRanks(first, ({ name, detail }) => {
+      const onElement = ({ name, detail }: Element): boolean => {
         visited++;
         return onMember(detail as number, name) && visited < end - first;
-      });
+      };
+      indexed.walkRanks(first, onElement, end);
     }
     budget.visit(visited);
   }
@@ -205,7 +214,7 @@ export class SortedSet implements Collection {
   /** The same members where they lie in memory, and maybe the last one first. */
   visitStored(first: number, end: number, isReverse: boolean, onMember: OnStored): void {
     this.#chargeOrder();
-    const { indexed } = this.#members;
+    const { many: indexed } = this.#members;
     this.data.owner.budget.visit(Math.max(0, Math.min(end, this.count) - first));
     if (indexed !== undefined) {
       return indexed.visitRanks(isReverse ? end - 1 : first, end - first, isReverse, onMember);
@@ -221,7 +230,7 @@ export class SortedSet implements Collection {
     this.data.owner.notes?.<RemovalNote>()?.push({ key: this.data.name, first, end });
     this.#chargeOrder();
     this.#chargeRemoval(first, end);
-    if (this.#members.indexed === undefined) {
+    if (this.#members.many === undefined) {
       const removed: Buffer[] = [];
       this.visit(first, end, (_, member) => removed.push(Buffer.from(member)) > 0);
       this.#members.removeNamed(removed, removed.length);
@@ -255,13 +264,33 @@ export class SortedSet implements Collection {
     this.#members.load(element);
   }
 
+  /** @internal */
+  rangeInMemory(from: number): NumberRange {
+    return parts.rangeInMemory(this.#members, from);
+  }
+
+  /** @internal */
+  excerpts(_: number, place: number): Pick<Collection, 'walk'>[] | undefined {
+    return parts.excerpts(this.#members, this.data, place);
+  }
+
+  /** @internal */
+  measureFrom(from: number): Pick<Size, 'count' | 'byteLength'> {
+    return parts.measureFrom(this.#members, from);
+  }
+
+  /** @internal */
+  patch(removed: readonly NumberRange[], elements: readonly Element[]): void {
+    parts.patch(this.#members, this.data, removed, elements);
+  }
+
   /**
    * A member leaves its position, takes one, or both. Among equal scores the search compares
    * members, which costs a cache miss for each doubling of the set.
    */
   #chargeSearches(from: number | undefined, to: number | undefined): void {
     const { budget } = this.data.owner;
-    const { indexed } = this.#members;
+    const { many: indexed } = this.#members;
     if (budget.left.changeWeight === 0 || indexed === undefined) return;
     const { count } = indexed;
     if (count <= smallCountMax) return;
@@ -280,8 +309,15 @@ export class SortedSet implements Collection {
     ) {
       return;
     }
+    const { many } = this.#members;
     let byteLength = 0;
-    this.visitStored(first, end, false, (_, start, nameEnd) => (byteLength += nameEnd - start));
+    if (many instanceof PagedElements) {
+      // As `visitStored` does, which would read the members.
+      owner.budget.visit(end - first);
+      byteLength = many.ranks.byteLengthOf(first, end);
+    } else {
+      this.visitStored(first, end, false, (_, start, nameEnd) => (byteLength += nameEnd - start));
+    }
     owner.budget.removeNames(byteLength);
   }
 
@@ -317,6 +353,7 @@ export function compareMembers(a: ScoredMember, b: ScoredMember): number {
 
 function before({ member, score }: ScoredMember): Bound {
   return {
+    member,
     isAfter: (other, memberOf) =>
       other === score ? Buffer.compare(memberOf(), member) < 0 : other < score,
   };

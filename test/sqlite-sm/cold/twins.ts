@@ -110,6 +110,14 @@ class Twins {
     this.compare((machine) => readFetching(machine, args, this.nowMs, () => this.step()).reply);
   }
 
+  /** A slice ends at each fetch and has a budget of its own, so only the replies are the same. */
+  readInSlices(args: string[]): void {
+    const [cold, hot] = [this.stepped.machine, this.hot].map(
+      (machine) => readFetching(machine, args, this.nowMs, () => this.step()).reply,
+    );
+    assert.deepEqual(cold, hot);
+  }
+
   dryRun(commands: string[][], commits: boolean): void {
     const parts = [encodeTransactionRecord(commands.map((args) => encodeBatch([args])))];
     const slots = [keySlot(Buffer.from('t'))];
@@ -156,7 +164,7 @@ export function compareTwins(
     if (i % 50 < 49) continue;
     twins.compare(({ audit }) => [audit.digest(), audit.quickSample()!.hash]);
     twins.read(['memory|usage', '', keys[0]!, 'SAMPLES', '0']);
-    twins.read(['debug|digest-value', '', ...keys]);
+    twins.readInSlices(['debug|digest-value', '', ...keys]);
   }
   const { cold } = twins.memory;
   const blocking = cold.total('blockingReads');

@@ -12,7 +12,7 @@ import { answerEach } from '../../../keyspace/command-api/repeated-names.js';
 import { commandRows } from '../../../keyspace/command-api/rows.js';
 import { editOpen, openLarge, type Run, saveOpen } from '../../../keyspace/command-api/runs.js';
 import { firstKey } from '../../../keyspace/command-api/table.js';
-import type { IndexedElements } from '../../../keyspace/containers/indexed-elements.js';
+import { IndexedElements } from '../../../keyspace/containers/indexed-elements.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
 import { parseCharged } from '../../shared/long-doubles.js';
 import { hashType } from '../hash.js';
@@ -136,9 +136,10 @@ function hincrbyfloat(keyspace: Keyspace, args: readonly Buffer[]): Reply {
 
 function hsetRun(keyspace: Keyspace, args: readonly Buffer[]): Run | undefined {
   const hash = args.length === 4 ? openLarge(keyspace, args[1]!, hashType) : undefined;
-  if (hash === undefined) return undefined;
+  const large = hash?.data.large;
+  if (hash === undefined || !(large instanceof IndexedElements)) return undefined;
   return {
-    prefetch: (fields) => (hash.data.large as IndexedElements).prefetch(fields),
+    prefetch: (fields) => large.prefetch(fields),
     next(value, field) {
       editOpen(keyspace, hash);
       const isNew = hash.set(field!, value);

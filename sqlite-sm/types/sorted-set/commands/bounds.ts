@@ -58,7 +58,7 @@ function parseMemberBound(text: Buffer, isMin: boolean): Bound | undefined {
   if (sign !== openParenthesis && sign !== openBracket) return undefined;
   const member = text.subarray(1);
   const limit = (sign === openParenthesis) === isMin ? 0 : -1;
-  return { isAfter: (_score, memberOf) => Buffer.compare(memberOf(), member) <= limit };
+  return { member, isAfter: (_score, memberOf) => Buffer.compare(memberOf(), member) <= limit };
 }
 
 /** Both ends are included, and negative ones count from the last member. */

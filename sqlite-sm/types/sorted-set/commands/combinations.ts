@@ -22,7 +22,7 @@ import { commandRows } from '../../../keyspace/command-api/rows.js';
 import { countedKeys, type DataCommand, firstKey } from '../../../keyspace/command-api/table.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
 import { type PlainSet, setType } from '../../set/set.js';
-import { isReleased, releaseIfCold } from '../../shared/operands.js';
+import { keptName, releaseIfCold } from '../../shared/operands.js';
 import { compareMembers, SortedSet, sortedSetType } from '../sorted-set.js';
 import { storeMembers } from './replies.js';
 
@@ -193,8 +193,7 @@ const union: Combine = ({ sources, aggregate, counts }) => {
         if (combined === undefined) {
           set.data.owner.budget.copy(member.length, 2);
           set.data.owner.budget.handle(member.length);
-          // A view would keep the memory of a cold set, however few of its members are new.
-          combined = { member: isReleased(set) ? Buffer.from(member) : member, score: Number.NaN };
+          combined = { member: keptName(set, member), score: Number.NaN };
           byText.set(text, combined);
           all.push(combined);
         }
@@ -233,7 +232,7 @@ const intersection: Combine = ({ sources, aggregate, counts, limit }) => {
       score = aggregate(score, (scores.get(set) as number) * weight);
     }
     first.set.data.owner.budget.copy(0);
-    return found.push({ member, score }) !== limit;
+    return found.push({ member: keptName(first.set, member), score }) !== limit;
   });
   return found;
 };
@@ -247,7 +246,7 @@ const difference: Combine = ({ sources }) => {
     const isExcluded = excluding.some((set) => scoreIn(set, member) !== undefined);
     if (isExcluded) return true;
     first.data.owner.budget.copy(0);
-    return found.push({ member, score }) > 0;
+    return found.push({ member: keptName(first, member), score }) > 0;
   });
   return found;
 };

@@ -16,7 +16,13 @@ import { commandRows } from '../../../keyspace/command-api/rows.js';
 import { type DataCommand, firstKey, secondKey } from '../../../keyspace/command-api/table.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
 import { type ScoredMember, type SortedSet, sortedSetType } from '../sorted-set.js';
-import { parseMemberRange, parseRankRange, parseScoreRange, type Range } from './bounds.js';
+import {
+  parseMemberRange,
+  parseRankRange,
+  parseScoreRange,
+  type Range,
+  type Ranks,
+} from './bounds.js';
 import { scoredMembers, storeMembers } from './replies.js';
 
 const limitNeedsBy = errorReply(
@@ -48,7 +54,11 @@ interface Wanted {
 }
 
 /** `args` has the ends of the range and then options. */
-function parse(keyspace: Keyspace, args: readonly Buffer[], form: Form): Wanted | ErrorReply {
+function parse(
+  keyspace: Pick<Keyspace, 'features'>,
+  args: readonly Buffer[],
+  form: Form,
+): Wanted | ErrorReply {
   let { by, isReverse } = form;
   let hasScores = false;
   let offset = 0;
@@ -97,6 +107,36 @@ function ranksOf(set: SortedSet, wanted: Wanted): { readonly first: number; read
   if (length <= 0) return { first: 0, end: 0 };
   first = isReverse ? end - offset - length : first + offset;
   return { first, end: first + length };
+}
+
+/** The commands whose ranks can be found without a read, unless they have the option BYLEX. */
+const predictedForms: Readonly<Record<string, Form>> = {
+  zrange: {},
+  zrangestore: { isStored: true },
+  zrevrange: { by: 'rank', isReverse: true },
+  zrangebyscore: { by: 'score', isReverse: false },
+  zrevrangebyscore: { by: 'score', isReverse: true },
+};
+
+/** For a forecast: the ranks that a command would return from this key. It reads nothing. */
+export function predictRanks(
+  set: SortedSet,
+  name: string,
+  args: readonly Buffer[],
+  key: Buffer,
+): Ranks | undefined {
+  const form = predictedForms[name];
+  const keyAt = form?.isStored ? 2 : 1;
+  if (form === undefined || !args[keyAt]!.equals(key)) return undefined;
+  const { budget } = set.data.owner;
+  const wanted = parse(budget, args.slice(keyAt + 1), form);
+  if ('kind' in wanted || wanted.by === 'lex') return undefined;
+  let ranks: Ranks | undefined;
+  // An entry may be paused, and must not pay for this.
+  budget.free(() => {
+    ranks = ranksOf(set, wanted);
+  });
+  return ranks;
 }
 
 function select(set: SortedSet, wanted: Wanted): ScoredMember[] {

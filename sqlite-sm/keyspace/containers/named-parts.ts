@@ -1,0 +1,78 @@
+// What samples and slot moves need of a hash, set or sorted set that is too large to be read whole.
+
+import assert from 'node:assert/strict';
+import { Buffer } from 'node:buffer';
+import type { Element, NumberRange } from '../../base/element.js';
+import type { CollectionData } from './collection-data.js';
+import type { Collection, Size } from './collection-type.js';
+import type { NamedElements } from './named-elements.js';
+import { PagedElements } from './paged/paged-elements.js';
+
+type Walkable = Pick<Collection, 'walk'>;
+
+/** A sample covers so many elements. Archives store samples, so this needs a new apply version. */
+const excerptCount = 32 * 1024;
+
+/** As `Collection.rangeInMemory`. */
+export function rangeInMemory({ many }: NamedElements, from: number): NumberRange {
+  return many instanceof PagedElements ? many.rangeInMemory(from) : [from, Infinity];
+}
+
+/** As `Collection.excerpts`. */
+export function excerpts(
+  { many }: NamedElements,
+  { owner }: CollectionData,
+  place: number,
+): Walkable[] | undefined {
+  if (many === undefined || many.count <= excerptCount) return undefined;
+  if (!owner.budget.features.coldMembers) return undefined;
+  const copy = many.copy();
+  const firstRank = excerptCount * Math.floor(place * Math.ceil(copy.count / excerptCount));
+  const first = copy.numberAt(firstRank);
+  const last = copy.numberAt(Math.min(copy.count, firstRank + excerptCount) - 1);
+  const walk: Walkable['walk'] = (from, onElement) =>
+    copy.walk(Math.max(from, first), (element) => element.number <= last && onElement(element));
+  return [copy, { walk }];
+}
+
+/** As `Collection.measureFrom`. */
+export function measureFrom(
+  elements: NamedElements,
+  from: number,
+): Pick<Size, 'count' | 'byteLength'> {
+  const { many } = elements;
+  if (many === undefined) return elements.measure();
+  const count = many.count - many.countBelow(from);
+  const allBytes = many.usedBytes + (many instanceof PagedElements ? many.coldBytes : 0);
+  return { count, byteLength: count === 0 ? 0 : (count * allBytes) / many.count };
+}
+
+/** As `Collection.patch`. */
+export function patch(
+  elements: NamedElements,
+  data: CollectionData,
+  removed: readonly NumberRange[],
+  added: readonly Element[],
+): void {
+  // Packed elements can only be added at the end.
+  if (elements.many === undefined) elements.buildIndex();
+  const { many } = elements;
+  assert(many !== undefined, 'The elements have an index');
+  for (const [from, to] of removed) {
+    const names: Buffer[] = [];
+    const add = ({ number, name }: Element) => number < to && names.push(Buffer.from(name)) > 0;
+    if (many instanceof PagedElements) many.walk(from, add, to);
+    else many.walk(from, add);
+    for (const name of names) {
+      many.find(name);
+      data.remove(many.number);
+      many.remove();
+    }
+  }
+  for (const element of added) {
+    const isNew = !many.find(element.name);
+    assert(isNew || many.number === element.number, 'The removal of a name precedes its return');
+    many.put(element);
+    data.put(element);
+  }
+}

@@ -1,0 +1,223 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
+import { Database } from '../../../sqlite-sm/storage/database.js';
+import { verifyColdRanges } from '../../../sqlite-sm/storage/disk/cold-range-table.js';
+import { Sqlite } from '../../../sqlite-sm/storage/driver.js';
+import { isDamage } from '../../../sqlite-sm/storage/error-kinds.js';
+import {
+  type Argument,
+  MachineHarness,
+  openMachine,
+  toBuffer,
+  trustAsAfterKill,
+} from '../machine-fixture.js';
+import { pageOut, withMemory } from '../restless-machine.js';
+import { ColdMachine } from './fetch-fixture.js';
+import { usePagedCollections } from './member-fixture.js';
+import { readFetching } from './stream-fixture.js';
+
+const nameOf = (id: number) => `member:${String(id).padStart(25, '0')}`;
+const ids = (count: number, first = 0) => Array.from({ length: count }, (_, at) => first + at);
+/** The scores are a permutation of the ids, so that ranks are scattered over the rows. */
+const scoreOf = (id: number, count: number) => String((id * 7919) % count);
+
+function fills(count: number, first = 0, total = count): Argument[][] {
+  const some = ids(count, first);
+  return [
+    ['HSET', 'hash', ...some.flatMap((id) => [nameOf(id), `value ${id}`])],
+    ['SADD', 'set', ...some.map(nameOf)],
+    ['ZADD', 'zset', ...some.flatMap((id) => [scoreOf(id, total), nameOf(id)])],
+  ];
+}
+
+function change(directory: string, statement: string): void {
+  const file = new Sqlite(join(directory, 'live.db'));
+  file.exec(statement);
+  file.close();
+}
+
+const renamesMember = `UPDATE set_members SET member = CAST('other' AS BLOB) WHERE number = 8`;
+
+describe('Elements that have left memory with their names', () => {
+  const count = 5000;
+  let cold: ColdMachine;
+  afterEach(() => cold.close());
+  usePagedCollections();
+
+  beforeEach(() => {
+    cold = new ColdMachine();
+    for (const args of fills(count)) cold.run(...args);
+    evict();
+  });
+
+  /** The second write-back is for those that have changed during the first. */
+  function evict(): void {
+    cold.evict();
+    cold.evict();
+  }
+
+  function advance(): void {
+    cold.deliver();
+    cold.stepped.pass(2);
+  }
+
+  const read = (...args: string[]) => readFetching(cold.machine, args, cold.nowMs, advance);
+
+  it('are counted, and take less than 64 bytes for one of each type', () => {
+    const counts = [read('HLEN', 'hash'), read('SCARD', 'set'), read('ZCARD', 'zset')];
+    assert.deepEqual(counts, Array(3).fill({ reply: count, fetches: 0 }));
+    assert(cold.memory.neededBytes < 64 * count, `${cold.memory.neededBytes / count} bytes`);
+    assert(cold.memory.dataBytes > 200 * count);
+  });
+
+  it('cost no read for a name that is missing or new, nor for a count of scores', () => {
+    for (const id of ids(500, count)) assert.equal(read('HGET', 'hash', nameOf(id)).reply, null);
+    for (const args of fills(500, count, count)) assert.equal(cold.run(...args), 500);
+    assert.equal(read('ZCOUNT', 'zset', '-inf', '+inf').reply, count + 500);
+    assert.equal(cold.memory.cold.reads, 0);
+  });
+
+  it('are fetched for reads and writes, and then stay in memory', () => {
+    assert.deepEqual(read('HGET', 'hash', nameOf(7)), { reply: 'value 7', fetches: 1 });
+    assert.equal(cold.runFetched('SREM', 'set', nameOf(1), nameOf(4000), 'missing'), 2);
+    assert.equal(cold.runFetched('ZADD', 'zset', 'CH', '-1', nameOf(9)), 1);
+    const script = `return redis.call('HGET', KEYS[1], ARGV[1])`;
+    assert.equal(cold.runFetched('EVAL', script, '1', 'hash', nameOf(8)), 'value 8');
+    assert.equal(cold.blockingReads, 0);
+    assert.equal(cold.run('HGET', 'hash', nameOf(7)), 'value 7');
+    assert.equal(cold.blockingReads, 0);
+  });
+
+  it('are found by rank with one fetch, and popped without a blocking read', () => {
+    const byScore = ids(count).sort(
+      (a, b) => Number(scoreOf(a, count)) - Number(scoreOf(b, count)),
+    );
+    const range = read('ZRANGE', 'zset', '3000', '3099');
+    assert.deepEqual(range, { reply: byScore.slice(3000, 3100).map(nameOf), fetches: 1 });
+    assert.deepEqual(read('ZRANK', 'zset', nameOf(byScore[77]!)), { reply: 77, fetches: 1 });
+    for (const id of byScore.slice(0, 600)) {
+      assert.equal((cold.runFetched('ZPOPMIN', 'zset') as string[])[0], nameOf(id));
+    }
+    assert.equal(cold.blockingReads, 0);
+  });
+
+  it('are removed by rank, copied and deleted without a read', () => {
+    assert.equal(cold.run('ZREMRANGEBYSCORE', 'zset', '10', '19'), 10);
+    assert.equal(cold.run('ZREMRANGEBYRANK', 'zset', '100', '-2'), count - 111);
+    assert.equal(cold.run('COPY', 'hash', 'copy'), 1);
+    assert.equal(cold.run('DEL', 'hash', 'set'), 2);
+    assert.equal(cold.memory.cold.reads, 0);
+    assert.equal(read('HGET', 'copy', nameOf(1)).reply, 'value 1');
+    evict();
+    assert.equal(read('HGET', 'copy', nameOf(2)).reply, 'value 2');
+    assert.equal((read('ZRANGE', 'zset', '0', '-1').reply as string[]).length, 101);
+  });
+
+  it('are walked through without blocking reads, and stay cold', () => {
+    const found: string[] = [];
+    for (let cursor = '0'; found.length === 0 || cursor !== '0'; ) {
+      const [next, some] = read('SSCAN', 'set', cursor, 'COUNT', '300').reply as [string, string[]];
+      found.push(...some);
+      cursor = next;
+    }
+    assert.deepEqual(found, ids(count).map(nameOf));
+    assert.equal((read('HKEYS', 'hash').reply as string[]).length, count);
+    assert.equal(cold.blockingReads, 0);
+    assert.equal(read('SISMEMBER', 'set', nameOf(0)).fetches, 1);
+  });
+
+  it('are fetched when they expire', () => {
+    const fields = ids(150, 1000).map(nameOf);
+    cold.run('HPEXPIRE', 'hash', '10', 'FIELDS', '150', ...fields);
+    evict();
+    const before = cold.blockingReads;
+    cold.nowMs += 20;
+    cold.run('SET', 'stamp', '1');
+    assert.equal(cold.runFetched('holt|expire-due'), 150);
+    assert.equal(cold.blockingReads, before);
+  });
+
+  it('are not replaced by an outdated row that has the same checksum', () => {
+    // CRC-32 does not change when its own polynomial is added.
+    const [older, newer] = [Buffer.alloc(5), Buffer.from('410671db01', 'hex')];
+    assert.equal(crc32(older), crc32(newer));
+    cold.run('HSET', 'hash', 'field', older);
+    evict();
+    const { machine } = cold;
+    const needed = machine.coldForecast.ofCommand(0, ['HGET', 'hash', 'field'].map(toBuffer));
+    const release = machine.cold.fetch(needed, () => release());
+    cold.step();
+    cold.run('HSET', 'hash', 'field', newer);
+    evict();
+    advance();
+    const script = `return string.byte(redis.call('HGET', KEYS[1], 'field'))`;
+    assert.equal(cold.run('EVAL', script, '1', 'hash'), newer[0]);
+  });
+
+  it('leave memory with equal scores, unless many names begin alike', () => {
+    const { neededBytes } = cold.memory;
+    cold.run('ZADD', 'equal', ...ids(count).flatMap((id) => ['1', nameOf(id)]));
+    evict();
+    const equalBytes = cold.memory.neededBytes - neededBytes;
+    assert(equalBytes < 32 * count, `${equalBytes / count} bytes`);
+    assert.deepEqual(read('ZRANK', 'equal', nameOf(4321)), { reply: 4321, fetches: 1 });
+    cold.run('ZADD', 'equal', ...ids(count).flatMap((id) => ['1', `outside the prefix ${id}`]));
+    evict();
+    assert(cold.memory.neededBytes > neededBytes + equalBytes + 50 * count);
+    assert.deepEqual(read('ZRANGE', 'equal', '5000', '5001').reply, [
+      'outside the prefix 0',
+      'outside the prefix 1',
+    ]);
+  });
+
+  it('are never missing because of a damaged name', () => {
+    change(cold.directory, renamesMember);
+    assert.throws(() => cold.run('SADD', 'set', nameOf(7)), isDamage);
+  });
+});
+
+describe('A machine with larger collections than memory', () => {
+  const count = 60_000;
+  let harness: MachineHarness;
+  afterEach(() => harness.machine.close());
+  usePagedCollections();
+
+  it('starts within its limit [slow]', () => {
+    harness = new MachineHarness();
+    harness.raiseVersion();
+    for (let first = 0; first < count; first += 10_000)
+      harness.runBatch(fills(10_000, first, count));
+    const digest = harness.machine.audit.digest();
+    for (const limited of [withMemory(5_000_000), withMemory(5_000_000)]) {
+      harness.reopen(limited);
+      assert(limited.memory.dataBytes > 12_000_000, `${limited.memory.dataBytes} bytes`);
+      assert(limited.memory.usedBytes <= 5_500_000, `${limited.memory.usedBytes} bytes`);
+      assert.equal(harness.machine.audit.digest(), digest);
+    }
+  });
+
+  it('notices a damaged name in a snapshot and at a start', async () => {
+    const limited = withMemory(1);
+    harness = new MachineHarness(limited);
+    harness.raiseVersion();
+    harness.runBatch(fills(2000));
+    for (let round = 0; round < 30; round++) await pageOut(harness.machine);
+    assert(limited.memory.cold.total('coldBytes') > 6000 * 60);
+    harness.machine.save();
+    harness.machine.close();
+    const verify = (): void => {
+      const database = Database.openReader(join(harness.directory, 'live.db'));
+      try {
+        verifyColdRanges(database);
+      } finally {
+        database.close();
+      }
+    };
+    verify();
+    change(harness.directory, renamesMember);
+    assert.throws(verify, isDamage);
+    trustAsAfterKill(harness.directory);
+    assert.throws(() => openMachine(harness.directory), /do not match their checksum/);
+  });
+});
