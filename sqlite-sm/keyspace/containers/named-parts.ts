@@ -10,8 +10,12 @@ import { PagedElements } from './paged/paged-elements.js';
 
 type Walkable = Pick<Collection, 'walk'>;
 
-/** A sample covers so many elements. Archives store samples, so this needs a new apply version. */
-const excerptCount = 32 * 1024;
+/**
+ * A sample covers a collection of up to so many elements, and so many of a larger one. Archives
+ * store samples, so a change of these needs a new apply version.
+ */
+const wholeCountMax = 32 * 1024;
+const excerptCount = 8 * 1024;
 
 /** As `Collection.rangeInMemory`. */
 export function rangeInMemory({ many }: NamedElements, from: number): NumberRange {
@@ -22,17 +26,23 @@ export function rangeInMemory({ many }: NamedElements, from: number): NumberRang
 export function excerpts(
   { many }: NamedElements,
   { owner }: CollectionData,
+  beginningCount: number,
   place: number,
 ): Walkable[] | undefined {
-  if (many === undefined || many.count <= excerptCount) return undefined;
+  if (many === undefined || many.count <= wholeCountMax) return undefined;
   if (!owner.budget.features.coldMembers) return undefined;
-  const copy = many.copy();
-  const firstRank = excerptCount * Math.floor(place * Math.ceil(copy.count / excerptCount));
-  const first = copy.numberAt(firstRank);
-  const last = copy.numberAt(Math.min(copy.count, firstRank + excerptCount) - 1);
-  const walk: Walkable['walk'] = (from, onElement) =>
-    copy.walk(Math.max(from, first), (element) => element.number <= last && onElement(element));
-  return [copy, { walk }];
+  const whole = many instanceof PagedElements ? undefined : many.copy();
+  const excerptOf = (firstRank: number, count: number): Walkable => {
+    const first = many.numberAt(firstRank);
+    const end = many.numberAt(Math.min(many.count, firstRank + count) - 1) + 1;
+    const copy = many instanceof PagedElements ? many.copyBetween(first, end) : whole!;
+    return {
+      walk: (from, onElement) =>
+        copy.walk(Math.max(from, first), (element) => element.number < end && onElement(element)),
+    };
+  };
+  const chosen = Math.floor(place * Math.ceil(many.count / excerptCount));
+  return [excerptOf(0, beginningCount), excerptOf(chosen * excerptCount, excerptCount)];
 }
 
 /** As `Collection.measureFrom`. */

@@ -161,8 +161,8 @@ export class Hash implements Collection, Expiring {
   }
 
   /** @internal */
-  excerpts(_: number, place: number): Pick<Collection, 'walk'>[] | undefined {
-    return parts.excerpts(this.#fields, this.data, place);
+  excerpts(beginningCount: number, place: number): Pick<Collection, 'walk'>[] | undefined {
+    return parts.excerpts(this.#fields, this.data, beginningCount, place);
   }
 
   /** @internal */

@@ -168,8 +168,8 @@ export class PlainSet implements Collection {
   }
 
   /** @internal */
-  excerpts(_: number, place: number): Pick<Collection, 'walk'>[] | undefined {
-    return parts.excerpts(this.#members, this.data, place);
+  excerpts(beginningCount: number, place: number): Pick<Collection, 'walk'>[] | undefined {
+    return parts.excerpts(this.#members, this.data, beginningCount, place);
   }
 
   /** @internal */

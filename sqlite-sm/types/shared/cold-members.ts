@@ -21,11 +21,17 @@ export function* coldMembers(
   if (!(large instanceof PagedElements)) return;
   const name = commandNameOf(args);
   const isFirst = args[1]?.equals(key) === true;
-  if ((isFirst ? walkingFirst : walkingOthers).has(name)) {
-    yield* large.pages.adjacent(-Infinity, Infinity);
-  }
-  // Any argument may be a name, also one of a script. One that is none costs no read.
-  else yield* large.coldDataOf(args.slice(2));
+  const isWalk = (isFirst ? walkingFirst : walkingOthers).has(name);
+  yield* isWalk ? large.pages.adjacent(-Infinity, Infinity) : large.coldDataOf(namesIn(name, args));
+}
+
+/** Any argument may be a name, also one of a script. One that is none costs no read. */
+function namesIn(command: string, args: readonly Buffer[]): readonly Buffer[] {
+  const rest = args.slice(2);
+  if (command === 'hset' || command === 'hmset') return rest.filter((_, at) => at % 2 === 0);
+  // Its pairs of score and member come last.
+  if (command === 'zadd') return rest.filter((_, at) => (rest.length - at) % 2 === 1);
+  return rest;
 }
 
 export function commandNameOf([name]: readonly Buffer[]): string {

@@ -270,8 +270,8 @@ export class SortedSet implements Collection {
   }
 
   /** @internal */
-  excerpts(_: number, place: number): Pick<Collection, 'walk'>[] | undefined {
-    return parts.excerpts(this.#members, this.data, place);
+  excerpts(beginningCount: number, place: number): Pick<Collection, 'walk'>[] | undefined {
+    return parts.excerpts(this.#members, this.data, beginningCount, place);
   }
 
   /** @internal */

@@ -183,17 +183,19 @@ describe('A machine with larger collections than memory', () => {
   afterEach(() => harness.machine.close());
   usePagedCollections();
 
-  it('starts within its limit [slow]', () => {
+  it('starts within its limit, and has the same samples [slow]', () => {
     harness = new MachineHarness();
     harness.raiseVersion();
     for (let first = 0; first < count; first += 10_000)
       harness.runBatch(fills(10_000, first, count));
     const digest = harness.machine.audit.digest();
+    const sample = harness.machine.audit.quickSample();
     for (const limited of [withMemory(5_000_000), withMemory(5_000_000)]) {
       harness.reopen(limited);
       assert(limited.memory.dataBytes > 12_000_000, `${limited.memory.dataBytes} bytes`);
       assert(limited.memory.usedBytes <= 5_500_000, `${limited.memory.usedBytes} bytes`);
       assert.equal(harness.machine.audit.digest(), digest);
+      assert.deepEqual(harness.machine.audit.quickSample(), sample);
     }
   });
 

@@ -70,6 +70,16 @@ export class ColdElements {
     return copy;
   }
 
+  /** A copy that can only be walked, and only has these numbers. `to` is excluded. */
+  copyBetween(from: number, to: number): ColdElements {
+    const copy = new ColdElements(this.#fingerprintOf, this.ties);
+    this.walk(from, ({ number, checksum, byteLength }) => {
+      if (number < to) copy.#lists.byNumber.add(number, checksum, byteLength);
+      return number < to;
+    });
+    return copy;
+  }
+
   get count(): number {
     return this.#lists.byNumber.length;
   }

@@ -30,6 +30,8 @@ const slice = { count: 512, bytes: 512 * 1024 };
 const hotOverheadBytes = 28;
 /** The checksum of a block takes about as long as evicting so many elements. */
 const checksumCost = 8;
+/** Copying more takes longer than sharing all memory. */
+const copiedBytesMax = 4 * 1024 * 1024;
 const sampledNames = 64;
 const noSummary = Buffer.alloc(0);
 
@@ -96,6 +98,24 @@ export class PagedElements implements Large {
     const writeBack = this.#owner.elements.nextWriteBack;
     copy.#old = this.#old && { elements: this.#old.elements.copy(), writeBack };
     return copy;
+  }
+
+  /**
+   * As `copy`, for a walk through the numbers from one up to another. After a whole copy, every
+   * change would duplicate a megabyte of memory, until all of it is there twice.
+   */
+  copyBetween(from: number, to: number): PagedElements {
+    const young = this.#young.makeEmpty();
+    for (const part of this.#hot) {
+      part.walk(from, (element) => {
+        if (element.number < to) young.load(element);
+        return element.number < to && young.usedBytes <= copiedBytesMax;
+      });
+      if (young.usedBytes > copiedBytesMax) return this.copy();
+    }
+    const source = this.pages.rowSource.copy(undefined);
+    const cold = this.#cold.copyBetween(from, to);
+    return new PagedElements(this.#owner, source, cold, young, young.makeEmpty());
   }
 
   get #hot(): IndexedElements[] {
