@@ -1,6 +1,8 @@
 // Runs in which most values and keys are only in live.db, and threads with slow disks fetch them.
 // Fingerprints have four bits there (sim-process.ts), so that names collide.
 
+import { packing } from '../../sqlite-sm/keyspace/containers/packed-elements.js';
+import { wholeLimits } from '../../sqlite-sm/memory/large-values.js';
 import type { MemoryPlan, Plan, PlanChanges } from './plan.js';
 
 export function withColdData(plan: Plan, seed: number, { cold }: PlanChanges): Plan {
@@ -22,4 +24,19 @@ export function withColdData(plan: Plan, seed: number, { cold }: PlanChanges): P
 export function memoryOf(plan: Plan, seed: number, server: number): MemoryPlan {
   if (plan.fetchMsMax === undefined) return plan;
   return { ...plan, memoryBytes: [0, 1024 ** 3, 0, 70 * 1024][(seed + server) % 4]! };
+}
+
+/**
+ * In every other such run, all hashes, sets and sorted sets count as large, so that their members
+ * leave memory one by one. Returns a function that ends this.
+ */
+export function useColdMembers(plan: Plan, seed: number): (() => void) | undefined {
+  if (plan.fetchMsMax === undefined || seed % 2 === 1) return undefined;
+  const { count } = wholeLimits;
+  wholeLimits.count = 0;
+  packing.includesPageable = false;
+  return () => {
+    wholeLimits.count = count;
+    packing.includesPageable = true;
+  };
 }

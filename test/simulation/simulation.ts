@@ -24,7 +24,7 @@ import { show } from '../sqlite-sm/machine-fixture.js';
 import { type ArchiveCoverage, Archiving } from './archive/archiving.js';
 import { withArchive } from './archive/plan.js';
 import { Cluster, clockBoundsOf, messageAgeMsMax } from './cluster.js';
-import { withColdData } from './cold-plan.js';
+import { useColdMembers, withColdData } from './cold-plan.js';
 import { isCollection, readOf } from './collections.js';
 import { CommandSource } from './commands.js';
 import { CrossGroupClient } from './cross-group-client.js';
@@ -150,12 +150,14 @@ export function simulate(seed: number, directory: string, changes: PlanChanges =
   const transcript = new Transcript(world);
   const scratch = fs.mkdtempSync(join(directory, 'run-'));
   const restoreLimits = plan.feeds && useFeedLimits(plan.feeds);
+  const restorePacking = useColdMembers(plan, seed);
   try {
     return new Simulation(world, plan, transcript, scratch).run();
   } catch (error) {
     throw new SimulationFailure(error as Error, plan, transcript.lastLines);
   } finally {
     restoreLimits?.();
+    restorePacking?.();
     fs.rmSync(scratch, { recursive: true, force: true });
   }
 }

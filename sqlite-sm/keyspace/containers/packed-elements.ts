@@ -38,6 +38,8 @@ const loopedBytesMax = 64;
 export const packedCountMax = 512;
 /** The change that exceeds it may add an element of any length. */
 export const packedBytesMax = 16 * 1024;
+/** Only tests change this, so that small collections can leave memory element by element. */
+export const packing = { includesPageable: true };
 /** The most bytes that an element needs besides its name and value. */
 const headBytesMax = 8 + 5 + 5 + detailBytes;
 
@@ -85,6 +87,7 @@ export class PackedElements {
   /** Whether the elements need an index before one more is added, or one becomes longer. */
   get isFull(): boolean {
     if (this.#data.staysPacked) return false;
+    if (!packing.includesPageable && this.#layout.isPageable) return true;
     return this.#walked >= packedCountMax || this.#data.end - this.#data.start > packedBytesMax;
   }
 
