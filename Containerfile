@@ -2,14 +2,12 @@
 #
 #   docker build --file Containerfile --tag holt .
 
-ARG NODE_VERSION=24
+ARG NODE_VERSION=26
 
-# This image has the compiler that SQLite may need on Node.js 20.
 FROM node:${NODE_VERSION}-bookworm AS build
 WORKDIR /usr/src/holt
 COPY package.json package-lock.json ./
-RUN npm ci --ignore-scripts \
- && (test -d node_modules/better-sqlite3-13 || npm rebuild better-sqlite3)
+RUN npm ci --ignore-scripts
 COPY . .
 # Copied files keep their modes, with which only the owner of the checkout may be able to read them.
 RUN npm run build \
@@ -18,12 +16,10 @@ RUN npm run build \
  && mv node_modules package/ \
  && chmod -R a+rX package \
  && chmod a+x package/dist/src/holt.cjs \
- && cd package/node_modules \
- && rm -r better-sqlite3*/deps better-sqlite3*/src \
- && find . -type f -path './better-sqlite3/build/*' ! -path '*/Release/better_sqlite3.node' -delete
+ && rm -r package/node_modules/better-sqlite3/deps package/node_modules/better-sqlite3/src
 
 FROM debian:bookworm-slim
-# Node.js 26 needs this library.
+# Node.js needs this library.
 RUN apt-get update \
  && apt-get install --yes --no-install-recommends libatomic1 \
  && rm -r /var/lib/apt/lists/*

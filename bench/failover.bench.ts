@@ -62,7 +62,7 @@ async function report(
 
 /** Returns when one of them has acknowledged a write. */
 async function leaderAmong(servers: readonly LocalServer[]): Promise<LocalServer> {
-  for (const endMs = performance.now() + timeoutMs; performance.now() < endMs; ) {
+  for (const endMs = performance.now() + timeoutMs; performance.now() < endMs;) {
     const attempts = servers.map(async (server) => {
       const reply = await lastReply(server, 'SET key value');
       if (reply instanceof Error) throw reply;

@@ -13,9 +13,7 @@ import { idleGroups, lostLeader } from './group/lost-leader.js';
 import { snapshotUnderLoad } from './group/snapshot-under-load.js';
 
 export type Row =
-  | ThroughputRow
-  | { readonly kind: 'commands' | 'memory'; readonly name: string }
-  | GroupRow;
+  ThroughputRow | { readonly kind: 'commands' | 'memory'; readonly name: string } | GroupRow;
 
 const set = { set: 1 };
 const get = { get: 1 };

@@ -2,9 +2,6 @@
 //
 //   node dist/examples/mirror.js [FILE] [URL]
 //
-// A checkout with Node.js 22.14 or newer has its driver only under the name `better-sqlite3-13`.
-// Change the import to run it there.
-//
 // The position in the feed is committed in the same transaction as the rows. So the program can be
 // killed at any moment, and still applies each event exactly once: the column `events` counts them.
 // It exits on an error, and continues when it is started again.

@@ -48,7 +48,7 @@ class Walk {
     this.#add(machine.globals);
     this.#addIfAny(machine.mainEnvironment);
     this.#addFrames(machine.frame);
-    for (let { coroutine } = machine; coroutine !== undefined; ) {
+    for (let { coroutine } = machine; coroutine !== undefined;) {
       this.#add(coroutine);
       this.#addFrames(coroutine.resumer.frame);
       coroutine = coroutine.resumer.coroutine;

@@ -40,20 +40,7 @@ export interface FunctionBody {
 export type Block = readonly Statement[];
 
 export type BinaryOperator =
-  | '+'
-  | '-'
-  | '*'
-  | '/'
-  | '%'
-  | '^'
-  | '=='
-  | '~='
-  | '<'
-  | '<='
-  | '>'
-  | '>='
-  | 'and'
-  | 'or';
+  '+' | '-' | '*' | '/' | '%' | '^' | '==' | '~=' | '<' | '<=' | '>' | '>=' | 'and' | 'or';
 
 export type Expression =
   | { readonly kind: 'constant'; readonly value: Constant }

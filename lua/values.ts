@@ -6,14 +6,7 @@
 // A string of Lua is a string of bytes, so each character here is one byte ('latin1').
 
 export type TypeName =
-  | 'nil'
-  | 'boolean'
-  | 'number'
-  | 'string'
-  | 'table'
-  | 'function'
-  | 'thread'
-  | 'userdata';
+  'nil' | 'boolean' | 'number' | 'string' | 'table' | 'function' | 'thread' | 'userdata';
 
 /** A value that has an identity. */
 export abstract class LuaObject {

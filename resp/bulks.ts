@@ -125,7 +125,7 @@ export function eachBulk(
   onBulk: (bytes: Buffer, start: number, end: number) => void,
 ): void {
   for (const piece of pieces) {
-    for (let at = 0; at < piece.length; ) {
+    for (let at = 0; at < piece.length;) {
       // Search puts other elements into such a reply, which only the encoder may read.
       assert(piece[at] === dollar, 'The element is a bulk string');
       let length = 0;

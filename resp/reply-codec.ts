@@ -572,7 +572,7 @@ class Reader {
     const end = this.#endOfBulks(as);
     if (end === undefined) return undefined;
     const bulks = new BulkWriter();
-    for (let at = this.#offset + 4; at < end; ) {
+    for (let at = this.#offset + 4; at < end;) {
       const start = at + headBytes;
       at = start + bytes.readUInt32LE(at + 1);
       bulks.add(bytes, start, at);

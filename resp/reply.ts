@@ -14,14 +14,7 @@
 import { type Buffer, isUtf8 } from 'node:buffer';
 
 export type Reply =
-  | null
-  | boolean
-  | number
-  | bigint
-  | string
-  | Uint8Array
-  | readonly Reply[]
-  | TaggedReply;
+  null | boolean | number | bigint | string | Uint8Array | readonly Reply[] | TaggedReply;
 
 export type TaggedReply =
   | SimpleStringReply

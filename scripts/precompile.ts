@@ -1,6 +1,6 @@
 // Gives a chunk of the bundle a code cache (`src/code-cache.ts`).
 //
-// Node.js 20 has such a cache only for scripts. So the code moves into a script that consists of
+// Node.js can ship such a cache only for scripts. So the code moves into a script that consists of
 // one function, and the module only passes it the imports and exports its results.
 
 import assert from 'node:assert/strict';

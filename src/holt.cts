@@ -20,40 +20,31 @@ if (process.pid === 1) {
 const folder = process.sourceMapsEnabled ? '.' : '../bundles';
 
 const { node } = process.versions;
-const [major = 0, minor = 0] = node.split('.').map(Number);
-const wrongVersion = `Node.js ${node} is not supported: use 22.14 or newer, or 20.19`;
+const majorMin = 26;
 
 function refuse(reason: string): never {
   process.stderr.write(`holt: ${reason}\n`);
   process.exit(1);
 }
 
-function onLoadError(error: Error): never {
-  if (major === 21 || (major === 22 && minor < 12)) refuse(wrongVersion);
-  if (error.message.startsWith('Cannot load SQLite')) refuse(error.message);
-  throw error;
+if (Number.parseInt(node, 10) < majorMin) {
+  refuse(`Node.js ${node} is not supported: use ${majorMin} or newer`);
 }
-
-if (major < 20 || (major === 20 && minor < 19)) refuse(wrongVersion);
-
-// Early versions of Node.js 22 cannot `require` a module, or warn about it.
-const canRequireModules = major === 20 || major > 23 || (major === 22 && minor >= 13);
 
 // Scripts call `holt cli` in loops, so it has a small bundle of its own.
 const shell = process.argv[2] === 'cli' && require('../bundles/shell.cjs');
 
 if (shell && !shell.wantsHelp(process.argv.slice(3))) {
   shell.startShell(process.argv.slice(3));
-} else if (canRequireModules) {
+} else {
+  // `import` would start Node's thread pool before a server can size it (`server/thread-pool.ts`).
+  // That is why this file is not a module.
   try {
     const { startIfSimple } = require(`${folder}/quick-start.js`);
     if (!startIfSimple(process.argv.slice(2))) require(`${folder}/main.js`);
   } catch (error) {
-    onLoadError(error as Error);
+    const { message } = error as Error;
+    if (message.startsWith('Cannot load SQLite')) refuse(message);
+    throw error;
   }
-} else {
-  // `import` starts Node's thread pool before a server can size it (`server/thread-pool.ts`), so it
-  // gets the largest size. That is why this file is not a module.
-  if (process.env.UV_THREADPOOL_SIZE === undefined) process.env.UV_THREADPOOL_SIZE = '104';
-  import(`${folder}/main.js`).catch(onLoadError);
 }

@@ -228,7 +228,7 @@ describe('Architecture', () => {
       const layer = layers.find(({ folder }) => isIn(path, folder));
       assert(layer, `${path} is in no known folder: give it a layer in this test`);
       for (const target of imports) {
-        const isAllowed =
+        const isAllowed: boolean =
           isIn(target, layer.folder) || layer.may.some((pattern) => pattern.test(target));
         assert(
           isAllowed,

@@ -25,8 +25,7 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest]
-        # The oldest supported version, and each later LTS line.
-        node: ["20.19", "22", "24", "26"]
+        node: ["26"]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 45
     steps:
@@ -49,7 +48,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: "24"
+          node-version: "26"
           cache: npm
       - run: npm pack
       - run: npx --yes publint@0.3.25 --strict ./holt-*.tgz
@@ -61,7 +60,7 @@ jobs:
     timeout-minutes: 60
     container:
       # .ci/run installs Debian 12's packages as root.
-      image: node:20-bookworm
+      image: node:26-bookworm
       # Tests mount small file systems, and killed servers need an init process that reaps them.
       options: --privileged --init
     steps:

@@ -63,7 +63,7 @@ export class Client {
   }
 
   #onRead(length: number): boolean {
-    for (let at = 0; at < length; ) {
+    for (let at = 0; at < length;) {
       const part = this.#waiting[0]?.reply[this.#part];
       if (part === undefined) return this.#fail(at, length);
       const partLength = typeof part === 'number' ? part : part.length;

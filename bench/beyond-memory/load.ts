@@ -32,7 +32,7 @@ export async function runLoad(port: number, load: Load): Promise<LoadFigures> {
   let next = 0;
   let longestMs = 0;
   const work = async (client: Client): Promise<void> => {
-    for (let nowMs = beganMs; next < requests && nowMs < beganMs + seconds * 1000; ) {
+    for (let nowMs = beganMs; next < requests && nowMs < beganMs + seconds * 1000;) {
       if (load.ended?.aborted) return;
       const first = next;
       next = Math.min(requests, first + pipeline);

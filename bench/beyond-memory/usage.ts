@@ -33,7 +33,7 @@ export function usageOf(pids: readonly number[], before = nothing): Usage {
 /** Waits until background work, such as snapshots and compactions, has ended. */
 export async function untilIdle(pids: readonly number[]): Promise<void> {
   // Holt begins a write-back after up to two idle seconds.
-  for (let idleSeconds = 0; idleSeconds < 3; ) {
+  for (let idleSeconds = 0; idleSeconds < 3;) {
     const before = usageOf(pids);
     await sleep(1000);
     const { readBytes, writtenBytes, cpuSeconds } = usageOf(pids, before);

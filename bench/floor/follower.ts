@@ -39,7 +39,7 @@ function serve(socket: tls.TLSSocket, writeLog: WriteLog): void {
     });
   };
   socket.setNoDelay(true).on('data', (chunk: Buffer) => {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const wanted = filled < headBytes ? headBytes : ring.readInt32LE(begin);
       const end = Math.min(chunk.length, at + wanted - filled);
       const copied = chunk.copy(ring, begin + filled, at, end);

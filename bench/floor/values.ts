@@ -57,7 +57,7 @@ export function applySets(bytes: Buffer, at: number, end: number): void {
 /** Writes the replies into `out`, and returns their length. */
 export function answerGets(bytes: Buffer, out: Buffer): number {
   let length = 0;
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     at = parse(bytes, at, bytes.length);
     const place = table[cellOfName(bytes)]!;
     const from = place + 8 + nameEnd - nameAt;

@@ -51,7 +51,7 @@ async function medianLatencies(
   durationMs: number,
 ): Promise<number[]> {
   const latencies = clients.map((): number[] => []);
-  for (const endMs = performance.now() + durationMs; performance.now() < endMs; ) {
+  for (const endMs = performance.now() + durationMs; performance.now() < endMs;) {
     for (const [at, client] of clients.entries()) {
       for (let repeat = 0; repeat < 10; repeat += 1) {
         const beganMs = performance.now();

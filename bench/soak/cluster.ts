@@ -120,7 +120,7 @@ export class SoakCluster {
 
   /** Waits for one if there is none. */
   async leader(group: number): Promise<SoakServer> {
-    for (const deadline = performance.now() + startTimeoutMs; performance.now() < deadline; ) {
+    for (const deadline = performance.now() + startTimeoutMs; performance.now() < deadline;) {
       for (const server of this.running) {
         const info = await this.info(portOf(server, group), 'raft');
         if (info?.get('raft_role') === 'leader') return server;

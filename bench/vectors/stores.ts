@@ -142,7 +142,7 @@ export class HoltStore extends RespStore {
 
   /** Resolves when it has written its keys back and saved its graph, so that it is idle. */
   async settle(): Promise<void> {
-    for (let before = -1, now = 0; now - before > 0.05 || before < 0; ) {
+    for (let before = -1, now = 0; now - before > 0.05 || before < 0;) {
       before = cpuSeconds([this.pid]);
       await sleep(2500);
       now = cpuSeconds([this.pid]);

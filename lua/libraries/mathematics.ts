@@ -74,7 +74,7 @@ function ldexp(x: number, exponent: number): number {
   const power = Math.max(-2200, Math.min(2200, exponent));
   // In steps that are in the range of a double.
   let result = x;
-  for (let left = power; left !== 0; ) {
+  for (let left = power; left !== 0;) {
     const step = Math.max(-1000, Math.min(1000, left));
     result *= 2 ** step;
     left -= step;

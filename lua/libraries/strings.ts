@@ -165,7 +165,7 @@ function gsub(machine: Machine, args: Arguments): Value[] {
   /** Up to here, the text is in the result. */
   let copied = 0;
   let count = 0;
-  for (let at = 0; count < most && at <= text.length; ) {
+  for (let at = 0; count < most && at <= text.length;) {
     const end = matcher.matchAt(at);
     if (end >= 0) {
       count++;

@@ -162,7 +162,7 @@ function swap(table: LuaTable, a: number, b: number): void {
 function foreach(machine: Machine, args: Arguments): Value | Value[] {
   const table = checkTable(args, 1);
   const visit = checkFunction(args, 2);
-  for (let at = table.after(-1); at >= 0; ) {
+  for (let at = table.after(-1); at >= 0;) {
     const key = table.keyAt(at);
     const [result] = machine.call(visit, [key, table.valueAt(at)]);
     if (result !== undefined) return result;

@@ -170,7 +170,7 @@ class NodeFile implements FileHandle {
   }
 
   writeSync(source: Buffer, position: number): void {
-    for (let done = 0; done < source.length; ) {
+    for (let done = 0; done < source.length;) {
       done += fs.writeSync(this.descriptor, source, done, source.length - done, position + done);
     }
   }

@@ -68,7 +68,7 @@ export class WriterThreads {
     this.#count += 1;
     nodeDescriptors.count(descriptorCount);
     worker.on('message', (reply: WriteReply) => this.#onReply(writer, reply));
-    worker.on('error', (error) => writer.done?.(error));
+    worker.on('error', (error: Error) => writer.done?.(error));
     worker.on('exit', () => {
       this.#retire(writer);
       this.#count -= 1;

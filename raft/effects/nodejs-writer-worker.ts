@@ -6,7 +6,7 @@ import type { WriteReply, WriteRequest } from './nodejs-writer-threads.js';
 
 function write({ descriptor, bytes, position }: WriteRequest): WriteReply {
   try {
-    for (let done = 0; done < bytes.length; ) {
+    for (let done = 0; done < bytes.length;) {
       const written = fs.writeSync(descriptor, bytes, done, bytes.length - done, position + done);
       if (written === 0) throw new Error('nothing could be written');
       done += written;

@@ -23,7 +23,7 @@ export function writeCommand(target: Buffer, offset: number, data: Uint8Array): 
 /** Copies the commands, because the payload's memory is reused for other entries. */
 export function readCommands(payload: Buffer): Buffer[] {
   const commands: Buffer[] = [];
-  for (let offset = 0; offset < payload.length; ) {
+  for (let offset = 0; offset < payload.length;) {
     const begin = offset + headerBytes;
     const end = begin + payload.readUInt32LE(offset);
     assert(end <= payload.length, 'A command ends behind its entry');

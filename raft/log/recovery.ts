@@ -111,7 +111,7 @@ export function* scanSteps(
       for (const found of bytes) last = take(found);
       continue;
     }
-    for (let offset = segmentHeaderBytes; offset < bytes.length; ) {
+    for (let offset = segmentHeaderBytes; offset < bytes.length;) {
       const block = bytes.subarray(offset);
       const frame = decodeFrameHeader(block, segment.segmentId);
       if (frame !== undefined && frame.frameNumber > expected) {

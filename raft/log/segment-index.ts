@@ -96,7 +96,7 @@ export function* readSegmentIndex(
   yield { target: records, position: position - byteLength };
   if (crc32(records) !== footer.readUInt32LE(8)) return undefined;
   const frames: ScannedFrame[] = [];
-  for (let start = 0; start < byteLength; ) {
+  for (let start = 0; start < byteLength;) {
     const frame = decodeRecord(records.subarray(start), segment.segmentId);
     if (frame === undefined) return undefined;
     frames.push({ segment, offset: records.readUInt32LE(start), frame });

@@ -71,8 +71,7 @@ export interface MembershipRefusal {
 }
 
 export type MembershipChangeResult =
-  | { readonly kind: 'done'; readonly membership: Membership }
-  | MembershipRefusal;
+  { readonly kind: 'done'; readonly membership: Membership } | MembershipRefusal;
 
 type ChangeDone = (result: MembershipChangeResult) => void;
 

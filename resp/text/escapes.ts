@@ -49,7 +49,7 @@ export function visibleText(bytes: Uint8Array): string {
 /** Divides a long string, but not within a UTF-8 character or a CRLF. */
 export function* slicesOf(bytes: Uint8Array): Generator<Uint8Array> {
   const continues = (byte = 0): boolean => byte >> 6 === 0b10 || byte === 0x0a;
-  for (let start = 0; start < bytes.length; ) {
+  for (let start = 0; start < bytes.length;) {
     let end = start + sliceBytes;
     for (let step = 0; step < 3 && continues(bytes[end]); step++) end++;
     yield bytes.subarray(start, end);

@@ -40,7 +40,7 @@ export class ReplyParser {
 
   /** Replies may be views of the chunk. Throws if the bytes are not RESP. */
   feed(chunk: Uint8Array): void {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       this.#type ??= types[String.fromCharCode(chunk[at++]!)];
       const type = this.#type;
       if (type === undefined) throw new Error(notResp);

@@ -19,7 +19,7 @@ const singlePops = new Set(['blpop', 'brpop', 'blmove', 'brpoplpush', 'lmove', '
  */
 export function mayTakeLong(payload: Buffer): boolean {
   let shortName: Buffer | undefined;
-  for (let offset = 0; offset < payload.length; ) {
+  for (let offset = 0; offset < payload.length;) {
     const { name, end } = peekRecord(payload, offset);
     const start = offset;
     offset = end;

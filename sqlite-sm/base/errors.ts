@@ -16,12 +16,7 @@
  * - `failed`: the machine was called again after one of the above
  */
 export type FatalMachineCode =
-  | 'resource'
-  | 'corruptEntry'
-  | 'unknownCommand'
-  | 'unsupportedVersion'
-  | 'outdated'
-  | 'failed';
+  'resource' | 'corruptEntry' | 'unknownCommand' | 'unsupportedVersion' | 'outdated' | 'failed';
 
 /** The owner must exit the process. `cause` holds what SQLite or the engine threw. */
 export class FatalMachineError extends Error {

@@ -101,7 +101,7 @@ export function* matchGlobInSlices(
 export function compileGlob(pattern: Uint8Array, textBytesMax: number): (text: string) => boolean {
   /** For each part between stars: the bytes that each of its elements matches. */
   const parts: Uint8Array[][] = [[]];
-  for (let p = 0, count = 0; p < pattern.length; ) {
+  for (let p = 0, count = 0; p < pattern.length;) {
     if (pattern[p] === star) {
       while (pattern[p] === star) p++;
       parts.push([]);

@@ -22,7 +22,7 @@ export function slotsIn(ranges: readonly SlotRange[]): Buffer {
 /** The opposite of `slotsIn`: ascending, with gaps between them. */
 export function rangesOf(isIn: Uint8Array): SlotRange[] {
   const ranges: SlotRange[] = [];
-  for (let first = isIn.indexOf(1); first !== -1; ) {
+  for (let first = isIn.indexOf(1); first !== -1;) {
     const end = isIn.indexOf(0, first);
     const last = (end === -1 ? slotCount : end) - 1;
     ranges.push([first, last]);

@@ -21,7 +21,7 @@ export function netstring(text: string): string {
 /** Unlike `unpackTexts`, it ends whatever the bytes are. Throws if they are no netstrings. */
 export function unpackItem(bytes: Buffer): Buffer[] {
   const texts: Buffer[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     let length = 0;
     for (; bytes[at]! >= 0x30 && bytes[at]! <= 0x39; at++) length = 10 * length + bytes[at]! - 0x30;
     const end = at + 1 + length;

@@ -84,7 +84,7 @@ export class DatasetDigest implements KeyObserver {
   step(): DatabaseSums | undefined {
     this.#changes = 0;
     this.#changeSteps = 0;
-    for (let steps = 0; steps < stepsOfSlice; ) {
+    for (let steps = 0; steps < stepsOfSlice;) {
       const kept = this.#kept.at(-1);
       if (kept !== undefined) {
         steps += kept.digest.add(stepsOfSlice - steps);

@@ -136,7 +136,7 @@ class ValueDigestRead extends FetchingRead {
   }
 
   #addKeys(keyspace: Keyspace, queue: KeyQueue): Reply | undefined {
-    for (let steps = 0; this.#replies.length < this.#keys.length; ) {
+    for (let steps = 0; this.#replies.length < this.#keys.length;) {
       const key = this.#keys[this.#replies.length];
       if (steps >= stepsOfSlice || key?.frozen?.isReady === false) return undefined;
       if (key !== undefined && this.#digest === undefined) {

@@ -49,7 +49,7 @@ export class ColdForecast {
   }
 
   #addRecords(found: ColdSet, records: Buffer, stampMs: number): void {
-    for (let offset = 0; offset < records.length && !found.isFull; ) {
+    for (let offset = 0; offset < records.length && !found.isFull;) {
       const decoded = decodeRecord(records, offset);
       offset = decoded.end;
       const record = decoded.kind === numberedKind ? decoded.record : decoded;

@@ -146,7 +146,7 @@ export class KeyOrders {
    */
   *byId(): IterableIterator<number> {
     if (this.#cold.count === 0) return yield* this.#byId;
-    for (let afterId = 0, count = batchMax; count === batchMax; ) {
+    for (let afterId = 0, count = batchMax; count === batchMax;) {
       const entries: number[] = [];
       this.#paging.relieveMemory();
       this.walkById(afterId, (entry) => entries.push(entry) < batchMax, batchMax);

@@ -118,7 +118,7 @@ export function walkForwards(
   end: number,
   onElement: OnElement,
 ): boolean {
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const next = elementEnd(bytes, at);
     if (!onElement(bytes, at, next)) return false;
     at = next;
@@ -133,7 +133,7 @@ export function walkBackwards(
   end: number,
   onElement: OnElement,
 ): boolean {
-  for (let at = end; at > start; ) {
+  for (let at = end; at > start;) {
     const next = elementStart(bytes, at);
     if (!onElement(bytes, next, at)) return false;
     at = next;

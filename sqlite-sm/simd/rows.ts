@@ -57,7 +57,7 @@ export class Rows {
 
   /** Copies the first `count` rows that `selected` names, which ascend. */
   copy(selected: Uint32Array, count: number, target: Float64Array): void {
-    for (let at = 0; at < count; ) {
+    for (let at = 0; at < count;) {
       const first = selected[at]!;
       const most = Math.min(count - at, this.#rowsPerChunk - (first % this.#rowsPerChunk));
       let length = 1;

@@ -42,8 +42,7 @@ export interface PastState extends SnapshotSlots {
 
 /** Without `db`, it runs in database 0. */
 export type PastCommand =
-  | readonly Buffer[]
-  | { readonly db: number; readonly args: readonly Buffer[] };
+  readonly Buffer[] | { readonly db: number; readonly args: readonly Buffer[] };
 
 type Log = Pick<LogView, 'baseIndex' | 'lastIndex' | 'termAt' | 'entries' | 'membership'> &
   Partial<Pick<LogView, 'byteLengthBehind'>>;

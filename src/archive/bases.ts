@@ -51,7 +51,7 @@ async function* piecesOf(
   read: (offset: number) => Promise<Buffer>,
 ): AsyncIterable<Buffer> {
   let checksum = 0;
-  for (let offset = 0; offset < file.byteLength; ) {
+  for (let offset = 0; offset < file.byteLength;) {
     const piece = await read(offset);
     if (piece.length === 0) throw new Error('its snapshot is cut short');
     checksum = crc32(piece, checksum);

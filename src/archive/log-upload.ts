@@ -31,10 +31,10 @@ export async function uploadLog(
   const { last, sample } = group.second;
   let failure: unknown;
   async function* batches(): AsyncIterable<Entry[]> {
-    for (let { index } = chain.last; index < last.index && failure === undefined; ) {
+    for (let { index } = chain.last; index < last.index && failure === undefined;) {
       const batch: Entry[] = [];
       try {
-        for (let bytes = 0; index < last.index && bytes < objectBytes; ) {
+        for (let bytes = 0; index < last.index && bytes < objectBytes;) {
           for (const entry of await readFromAny(group, index)) {
             batch.push(entry);
             bytes += entryRowBytes + entry.byteLength;

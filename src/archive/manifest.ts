@@ -178,7 +178,7 @@ export async function listLog(objects: Objects, chain: Chain, index: LogIndex): 
   const pages: ObjectRef[] = [];
   const logs = () =>
     lists.toReversed().flatMap((list) => list.filter((it) => it.lastIndex > index));
-  for (let ref = chain.previous; ref !== undefined && ref.lastIndex > index; ) {
+  for (let ref = chain.previous; ref !== undefined && ref.lastIndex > index;) {
     pages.push(ref);
     try {
       const page: LogPage = await objects.getJson(ref.name);

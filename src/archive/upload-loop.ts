@@ -36,7 +36,7 @@ export class UploadLoop {
     const cancelReports = timers.every(uploadPeriodMs, () => this.#report());
     void this.#maintain();
     let failingSinceMs: number | undefined;
-    for (let isLast = false; !isLast; ) {
+    for (let isLast = false; !isLast;) {
       isLast = signal.aborted;
       const begunMs = clock.monotonicMs();
       const problem = await this.#upload();
@@ -69,7 +69,7 @@ export class UploadLoop {
   }
 
   async #maintain(): Promise<void> {
-    for (let failures = 0; !this.#finish.signal.aborted; ) {
+    for (let failures = 0; !this.#finish.signal.aborted;) {
       const problem = await this.#uploader?.maintenance.run().catch((e: Error) => e.message);
       this.#note('maintenance', problem ?? undefined);
       failures = problem === undefined ? 0 : failures + 1;

@@ -88,7 +88,7 @@ export class AdminClient {
       returnError: ({ message }: Error) => this.#next()?.reject(new AdminReplyError(message)),
       returnFatalError: () => socket.destroy(new Error('it does not speak the Redis protocol')),
     });
-    socket.on('data', (bytes) => parser.execute(bytes));
+    socket.on('data', (bytes: Buffer) => parser.execute(bytes));
     // Node.js closes the socket by itself, but not after an error of TLS.
     socket.on('error', (error) => {
       this.#closeReason = error;

@@ -175,7 +175,7 @@ export function slotsByOwner(
 ): Map<number, readonly SlotRange[]> {
   const ranges = new Map<number, SlotRange[]>();
   for (const [first, last] of slots) {
-    for (let begin = first; begin <= last; ) {
+    for (let begin = first; begin <= last;) {
       const owner = owners[begin]!;
       let end = begin + 1;
       while (end <= last && owners[end] === owner) end += 1;

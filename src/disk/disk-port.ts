@@ -16,7 +16,7 @@ export function diskPort<Sent, Received>(
   watchEnd: (onEnd: (reason: Error) => void) => void,
 ): DiskPort<Sent, Received> {
   return {
-    post: (message, transfer) => port.postMessage(message, transfer?.filter(isTransferred)),
+    post: (message, transfer) => port.postMessage(message, transfer?.filter(isTransferred) ?? []),
     listen(onMessage, onEnd) {
       port.on('message', onMessage);
       watchEnd(onEnd);

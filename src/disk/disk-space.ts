@@ -2,11 +2,11 @@
 
 import type { StatsFs } from 'node:fs';
 
-type BlockCounts = Pick<StatsFs, 'bavail' | 'blocks' | 'bsize'> & { readonly frsize?: number };
+type BlockCounts = Pick<StatsFs, 'bavail' | 'blocks' | 'bsize' | 'frsize'>;
 
 /**
- * Blocks are counted in units of `frsize`, which only newer versions of Node.js report. `bsize` is
- * the preferred size of a transfer: the same on local file systems, but far larger on virtiofs.
+ * Blocks are counted in units of `frsize`, if the file system reports it. `bsize` is the preferred
+ * size of a transfer: the same on local file systems, but far larger on virtiofs.
  */
 export function diskSpace({ bavail, blocks, bsize, frsize }: BlockCounts): {
   readonly freeBytes: number;

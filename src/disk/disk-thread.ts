@@ -16,7 +16,7 @@ export class DiskThread {
   /** `program` is the file that the thread runs. */
   constructor(program = new URL('./disk-worker.js', import.meta.url)) {
     this.#worker = new Worker(program, { resourceLimits: workerLimits });
-    this.#worker.on('error', (error) => this.#onEnd(error));
+    this.#worker.on('error', (error: Error) => this.#onEnd(error));
     this.#worker.on('exit', (code) => this.#onEnd(new Error(`it exited with code ${code}`)));
     this.#worker.unref();
   }

@@ -35,7 +35,7 @@ let seenMailCount: number | undefined;
 let isExiting = false;
 
 function post(message: FetchMessage, transferred?: ArrayBuffer): void {
-  port.postMessage(message, transferred && [transferred]);
+  port.postMessage(message, transferred ? [transferred] : []);
 }
 
 function read(slot: number): void {

@@ -176,7 +176,7 @@ function copyInSlicesSync(source: string, target: string, onProgress: CopyProgre
     const to = fs.openSync(target, 'wx', 0o600);
     try {
       const slice = Buffer.allocUnsafeSlow(Math.min(sliceBytes, totalBytes));
-      for (let copiedBytes = 0; copiedBytes < totalBytes; ) {
+      for (let copiedBytes = 0; copiedBytes < totalBytes;) {
         const byteLength = fs.readSync(from, slice, 0, slice.length, copiedBytes);
         if (byteLength === 0) throw new Error(`Cannot copy "${source}": it has become shorter`);
         fs.writeFileSync(to, slice.subarray(0, byteLength));

@@ -35,8 +35,7 @@ export type Question =
   | { readonly kind: 'next' };
 
 export type FeedQuestion =
-  | { readonly kind: 'follow'; readonly abilities: FollowerAbilities }
-  | { readonly kind: 'confirm' };
+  { readonly kind: 'follow'; readonly abilities: FollowerAbilities } | { readonly kind: 'confirm' };
 
 export type FeedAnswer =
   | { readonly kind: 'effects'; readonly entries: readonly EntryEffects[] }

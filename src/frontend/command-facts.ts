@@ -21,12 +21,7 @@ export type ServerCommandFlag =
   | 'write';
 
 export type ServerCategory =
-  | '@admin'
-  | '@blocking'
-  | '@connection'
-  | '@pubsub'
-  | '@search'
-  | '@transaction';
+  '@admin' | '@blocking' | '@connection' | '@pubsub' | '@search' | '@transaction';
 
 export interface CommandFacts {
   /** Lower case. */

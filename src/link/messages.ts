@@ -433,7 +433,7 @@ export function openedFrame(
 export function readOpened({ body }: Frame): OpenedBody {
   if (body.length < 8) throw new FrameError('a handshake reply is truncated');
   const replies = new Map<number, Reply>();
-  for (let offset = 8; offset < body.length; ) {
+  for (let offset = 8; offset < body.length;) {
     if (offset + 12 > body.length) throw new FrameError('a kept reply is truncated');
     const start = offset + 12;
     const end = start + body.readUInt32LE(offset + 8);

@@ -81,7 +81,7 @@ export class Founder {
   /** Resolves when the server has an identity. */
   async run(): Promise<void> {
     const { survey, effects, onWaiting } = this.#options;
-    for (let told = ''; ; ) {
+    for (let told = ''; ;) {
       const reason = await this.#step(await survey());
       if (reason === undefined) return;
       if (reason !== told) onWaiting(reason);

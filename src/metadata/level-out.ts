@@ -102,7 +102,7 @@ function chainTo<Item>(
   reachedBy: ReadonlyMap<number, Move<Item> | undefined>,
 ): Move<Item>[] {
   const chain = [last];
-  for (let move = reachedBy.get(last.source); move !== undefined; ) {
+  for (let move = reachedBy.get(last.source); move !== undefined;) {
     chain.unshift(move);
     move = reachedBy.get(move.source);
   }

@@ -125,7 +125,7 @@ export class HttpPort {
     this.#allow(visitor, this.#limits.requestMs);
     socket.on('error', () => socket.destroy());
     socket.once('close', () => this.#end(visitor));
-    socket.once('data', (first) => this.#onFirst(visitor, first));
+    socket.once('data', (first: Buffer) => this.#onFirst(visitor, first));
   }
 
   #onFirst(visitor: Visitor, first: Buffer): void {

@@ -55,8 +55,6 @@ export class S3Connection {
 
   static async open(timing: Timing): Promise<S3Connection> {
     const { env } = process;
-    // The warning is about later versions than the bundled one.
-    env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED = 'true';
     const found = new (loadS3().S3Client)().config;
     const endpoint = await found.serviceConfiguredEndpoint?.();
     if (endpoint && !(/^https?:\/\/[^@?]+$/i.test(endpoint) && URL.canParse(endpoint))) {

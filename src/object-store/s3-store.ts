@@ -114,7 +114,7 @@ class S3Store implements ObjectStore {
 
   async *#pages(prefix: string, limits: Pick<ListObjectsV2Request, 'Delimiter' | 'StartAfter'>) {
     const what = this.#what('list', prefix);
-    for (let token: string | undefined; ; ) {
+    for (let token: string | undefined; ;) {
       const input = { Bucket: this.#bucket, Prefix: prefix, ...limits, ContinuationToken: token };
       const page = await this.#connection.send(what, (client, options) =>
         client.send(new this.#sdk.ListObjectsV2Command(input), options),

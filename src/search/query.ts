@@ -125,7 +125,7 @@ export class Query {
   *#gather(): Task<{ results: Map<Asked, CallResult[]>; reads: Reply } | ErrorReply> {
     const { access, scheduler, monotonicMs } = this.#context;
     let labels: string | undefined;
-    for (let failures = 0; monotonicMs() <= this.untilMs; ) {
+    for (let failures = 0; monotonicMs() <= this.untilMs;) {
       if (failures > 1) yield scheduler.sleep(Math.min(retryMsMax, 2 * failures));
       const division = this.#reads && divide(this.#reads, access.view);
       if (division?.refusal !== undefined) return division.refusal;

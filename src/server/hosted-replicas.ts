@@ -246,7 +246,7 @@ export class HostedReplicas {
   /** Returns false when something has to be tried again. */
   async #changeAll(): Promise<boolean> {
     let isDone = true;
-    for (let map: ClusterMap | undefined; map !== this.#map || this.#failed.size > 0; ) {
+    for (let map: ClusterMap | undefined; map !== this.#map || this.#failed.size > 0;) {
       map = this.#map;
       await this.#stopFailed();
       await this.#removeGone(map);

@@ -348,10 +348,6 @@ export class Server {
     return [{ busyMs, groups, sockets: 0 }, ...(this.#threads?.workerLoads ?? [])];
   }
 
-  get hasReplicasOnWorkers(): boolean {
-    return this.#threads?.workerLoads.some(({ groups }) => groups.length > 0) ?? false;
-  }
-
   collectWorkerGarbage(): void {
     this.#threads?.collectGarbage();
   }

@@ -160,7 +160,7 @@ class TemporaryCluster {
   }
 
   async #until(failure: string, isReached: (status: Answer) => boolean): Promise<Answer> {
-    for (const endMs = performance.now() + timeoutMs; performance.now() < endMs; ) {
+    for (const endMs = performance.now() + timeoutMs; performance.now() < endMs;) {
       const running = this.#processes.find(({ isRunning }) => isRunning);
       if (running === undefined) throw new Error(`Holt: ${failure}, because no server is running`);
       const status = await running.ask({ kind: 'status' });

@@ -18,14 +18,7 @@ export type Command = string | readonly string[] | OtherClient;
 
 /** A string is a bulk string; what a simple string says is `simple(…)`, an error `error(…)`. */
 export type ExpectedReply =
-  | string
-  | number
-  | bigint
-  | null
-  | Simple
-  | ErrorText
-  | Matching
-  | readonly ExpectedReply[];
+  string | number | bigint | null | Simple | ErrorText | Matching | readonly ExpectedReply[];
 
 /** Sent on a second connection, which lives as long as the case. */
 export class OtherClient {

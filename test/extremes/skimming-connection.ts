@@ -42,7 +42,7 @@ export class SkimmingConnection {
 
   private constructor(socket: net.Socket) {
     this.#socket = socket;
-    socket.on('data', (chunk) => this.#onData(chunk));
+    socket.on('data', (chunk: Buffer) => this.#onData(chunk));
     socket.on('error', () => socket.destroy());
     socket.on('close', () => {
       for (const { reject } of this.#waiters.splice(0)) reject(new ConnectionLost());

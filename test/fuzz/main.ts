@@ -87,7 +87,7 @@ function watch(worker: Worker): void {
       process.stdout.write(`${name}: ${accepted} inputs taken, ${refused} refused\n`);
     }
   });
-  worker.on('error', (error) => fail(`${error.stack}`));
+  worker.on('error', (error: Error) => fail(`${error.stack}`));
 }
 
 function fail(text: string): never {

@@ -6,7 +6,7 @@ import type { Random } from './mutate.js';
 /** The same bytes whole, one by one, and cut anywhere; every piece has memory of its own. */
 export function waysToCut(bytes: Buffer, random: Random): readonly (readonly Buffer[])[] {
   const positions: number[] = [];
-  for (let at = randomInteger(random, 1, 100); at < bytes.length; ) {
+  for (let at = randomInteger(random, 1, 100); at < bytes.length;) {
     positions.push(at);
     at += random() < 0.5 ? randomInteger(random, 1, 8) : randomInteger(random, 1, 1000);
   }

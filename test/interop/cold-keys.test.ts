@@ -50,7 +50,7 @@ describe('Small keys beyond memory', function () {
 
   async function assertWhole(): Promise<void> {
     const found: string[] = [];
-    for (let cursor = '0'; found.length === 0 || cursor !== '0'; ) {
+    for (let cursor = '0'; found.length === 0 || cursor !== '0';) {
       const reply = await client.call('SCAN', cursor, 'MATCH', 'key:*', 'COUNT', 2000);
       const [next, names] = reply as [string, string[]];
       found.push(...names);

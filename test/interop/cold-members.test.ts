@@ -49,7 +49,7 @@ describe('Large collections beyond memory', function () {
 
   async function assertWhole(): Promise<void> {
     const found: string[] = [];
-    for (let cursor = '0'; found.length === 0 || cursor !== '0'; ) {
+    for (let cursor = '0'; found.length === 0 || cursor !== '0';) {
       const reply = (await client.call('SSCAN', set, cursor, 'COUNT', 2000)) as [string, string[]];
       found.push(...reply[1]);
       cursor = reply[0];

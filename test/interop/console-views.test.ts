@@ -94,7 +94,6 @@ describe('The console', () => {
 
   function sees(text: RegExp, part = page.locator('main')): Promise<string> {
     return eventually(`${text} is shown`, async () => {
-      // biome-ignore lint/performance/useDomNodeTextContent: only what is rendered counts.
       const shown = await part.innerText();
       assert(text.test(shown), shown.slice(0, 2000));
       return shown;

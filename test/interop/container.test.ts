@@ -37,15 +37,6 @@ describe('The image', function () {
     assert.equal(outputOf(await runProgram('find', unreadable)), '');
   });
 
-  it('has the libraries of the newest Node.js', async () => {
-    const script = fs.readFileSync(join(checkout, '.ci/newest-node'), 'utf8');
-    const [, newest] = /^newest=(\d+)/m.exec(script)!;
-    const install = ['install', '--prefix', join(root, 'opt/newest'), `node@${newest}`];
-    outputOf(await runProgram('npm', install, { deadlineMs: 600_000 }));
-    const node = [root, '/opt/newest/node_modules/.bin/node', '--version'];
-    assert.match(outputOf(await runProgram('chroot', node)), new RegExp(`^v${newest}`));
-  });
-
   it('runs as a user that OpenShift assigns', async () => {
     const args = ['--userspec=1000650000:0', root, 'env', `PATH=${imagePath}`, 'holt', '--version'];
     const result = await runProgram('chroot', args);

@@ -298,7 +298,7 @@ export class Oracle {
   private constructor(server: ChildProcess, socket: net.Socket) {
     this.#server = server;
     this.#socket = socket;
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       this.#received.push(chunk);
       const bytes = Buffer.concat(this.#received);
       if (endOfReply(bytes, 0) === bytes.length) this.#resolve?.(bytes);

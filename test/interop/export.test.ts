@@ -181,7 +181,7 @@ describe('Exports', () => {
       const reader = await RespConnection.open(follower.clientPort);
       await reader.call('REPLCONF', 'capa', 'eof', 'rdb-only', 1);
       const received: Buffer[] = [];
-      reader.socket.removeAllListeners('data').on('data', (chunk) => received.push(chunk));
+      reader.socket.removeAllListeners('data').on('data', (chunk: Buffer) => received.push(chunk));
       const writer = await RespConnection.open(leader.basePort);
       follower.pause();
       try {

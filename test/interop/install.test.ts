@@ -60,7 +60,7 @@ describe('Holt installed in an empty directory', function () {
     directory = fs.mkdtempSync(join(os.tmpdir(), 'holt-install-'));
     repository = join(directory, 'repository');
     copyCheckout(repository);
-    environment = npmEnvironment(join(directory, 'prebuilds'));
+    environment = npmEnvironment();
   });
   after(() => fs.rmSync(directory, { recursive: true, force: true }));
 

@@ -109,7 +109,7 @@ describe('JSON documents in a cluster', () => {
       const parser = new RequestParser();
       near.on('error', () => {}).on('close', () => far.destroy());
       far.on('error', () => near.destroy()).pipe(near);
-      near.on('data', (bytes) => {
+      near.on('data', (bytes: Buffer) => {
         parser.feed(bytes);
         for (let args = parser.next(); args !== undefined; args = parser.next()) {
           const replaced = { DUMP: ['ECHO', payload], 'JSON.GET': ['GET', 'k'] }[String(args[0])];

@@ -412,7 +412,7 @@ describe('Redis and Holt, changes of keys', () => {
         for (const command of misses) {
           await writer.call(...command.split(' '));
           await writer.call('GET', `behind ${command}`);
-          for (let name = ''; !name.startsWith('behind '); ) {
+          for (let name = ''; !name.startsWith('behind ');) {
             name = String(((await subscriber.next()) as unknown[])[3]);
             names.push(name);
           }

@@ -26,7 +26,6 @@ const notRun: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'docs/installing.md': {
     '--global': 'It changes the machine. install.test.ts installs into a project',
     'git+URL': 'It needs npm 12. install.test.ts installs from git',
-    'better-sqlite3@12': 'It compiles SQLite for minutes',
     'node-gyp': 'It compiles SQLite for minutes',
     systemctl: 'It changes the machine. systemd.test.ts checks the unit',
   },

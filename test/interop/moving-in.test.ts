@@ -110,7 +110,7 @@ describe(`Following a running server, seed ${seed}`, () => {
           pause(1),
         ]),
       async () => {
-        for (const seen = new Set(); seen.size < 30; ) {
+        for (const seen = new Set(); seen.size < 30;) {
           const [a, b, c] = (await moving.holt.call('MGET', 'a', 'b', 'c')) as string[];
           assert.deepEqual([b, c], [a, a]);
           seen.add(a);

@@ -112,7 +112,7 @@ class Source {
     this.name = name;
     this.#client = client;
     this.#link = net.connect(port, '127.0.0.1');
-    this.#link.on('data', (chunk) => this.#received.push(chunk));
+    this.#link.on('data', (chunk: Buffer) => this.#received.push(chunk));
     this.#link.write('SYNC\r\n');
   }
 

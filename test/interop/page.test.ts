@@ -68,7 +68,6 @@ describe('The dashboard', () => {
   /** Waits until the visible text of a part of the dashboard is so. */
   async function sees(part: Locator, text: RegExp, isThere = true): Promise<void> {
     await eventually(`${text} is ${isThere ? 'shown' : 'gone'}`, async () => {
-      // biome-ignore lint/performance/useDomNodeTextContent: only what is rendered counts.
       const shown = await part.innerText({ timeout: 1000 });
       assert.equal(text.test(shown), isThere, shown);
       return true;

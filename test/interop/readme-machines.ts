@@ -54,7 +54,7 @@ const acknowledged = ['first'];
 let target: number | undefined = 1;
 
 async function writeUntilDone(): Promise<void> {
-  for (let count = 0; target !== undefined; ) {
+  for (let count = 0; target !== undefined;) {
     const machine: number = target;
     const client = await connect(machine);
     for (; target === machine; await pause(2)) {

@@ -16,15 +16,7 @@ export class ErrorAnswer {
 
 /** A simple string is a string, a bulk or verbatim string the bytes of it. */
 export type Answer =
-  | string
-  | Buffer
-  | number
-  | bigint
-  | boolean
-  | null
-  | ErrorAnswer
-  | Map<string, Answer>
-  | Answer[];
+  string | Buffer | number | bigint | boolean | null | ErrorAnswer | Map<string, Answer> | Answer[];
 
 /** The connection ended before the answer came, so the outcome of the command is unknown. */
 export class ConnectionLost extends Error {
@@ -78,7 +70,7 @@ export class RespConnection {
 
   private constructor(socket: net.Socket) {
     this.socket = socket;
-    socket.on('data', (chunk) => this.#onData(chunk));
+    socket.on('data', (chunk: Buffer) => this.#onData(chunk));
     // 'close' follows and says all there is to say.
     socket.on('error', () => socket.destroy());
     this.#closed = new Promise((resolve) => {

@@ -59,7 +59,7 @@ export class Wiretap {
     this.#sockets.add(from);
     /** The end of what was read, which may be the first part of the word. */
     let end = Buffer.alloc(0);
-    from.on('data', (chunk) => {
+    from.on('data', (chunk: Buffer) => {
       if (isRead) {
         const text = Buffer.concat([end, chunk]);
         this.byteCount += chunk.length;

@@ -187,7 +187,7 @@ describe('A server with four threads and two groups', () => {
     const acknowledged: string[] = [];
     let next = 0;
     const push = async (tag: string): Promise<void> => {
-      for (const client = await open(); !client.isClosed; ) {
+      for (const client = await open(); !client.isClosed;) {
         const id = `${next++}`;
         const reply = await client.call('RPUSH', `${tag}ids`, id).catch(() => undefined);
         if (typeof reply === 'number') acknowledged.push(id);

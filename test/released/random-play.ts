@@ -76,7 +76,7 @@ async function shrink(
   ): Promise<void> => {
     let rest = list;
     for (let size = Math.ceil(rest.length / 2); size > 0; size >>= 1) {
-      for (let from = 0; from < rest.length; ) {
+      for (let from = 0; from < rest.length;) {
         if (performance.now() > deadline) return;
         const fewer = rest.toSpliced(from, size);
         if (await attempt(replace(fewer))) rest = fewer;

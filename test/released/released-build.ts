@@ -121,6 +121,10 @@ function make(
   const archive = run('git', ['-C', root, 'archive', commit, ...sources]);
   run('tar', ['-x', '-C', directory], archive);
   fs.symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'));
+  // Later releases load the driver under this name.
+  fs.mkdirSync(join(directory, 'dist/node_modules'), { recursive: true });
+  const alias = join(directory, 'dist/node_modules/better-sqlite3-13');
+  fs.symlinkSync(join(root, 'node_modules/better-sqlite3'), alias);
   const project = join(directory, 'tsconfig.released.json');
   // It was checked when it was released; the types of packages may have changed since.
   const compilerOptions = { noCheck: true, ...emit };

@@ -22,7 +22,7 @@ export function* commandsIn({
   payload,
 }: Pick<CommittedEntry, 'kind' | 'payload'>): Generator<EntryCommand> {
   if (kind !== 'command') return;
-  for (let offset = 0; offset < payload.length; ) {
+  for (let offset = 0; offset < payload.length;) {
     const record = decodeRecord(payload, offset);
     offset = record.end;
     const plain = 'record' in record ? record.record : record;

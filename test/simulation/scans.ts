@@ -75,7 +75,7 @@ class DatabaseUser {
     yield* this.#write();
     const found: string[] = [];
     const cursors = new Set<string>();
-    for (let cursor = '0', failures = 0; failures < failuresMax; ) {
+    for (let cursor = '0', failures = 0; failures < failuresMax;) {
       const reply = yield* this.#ask('SCAN', cursor, 'COUNT', String(world.integer(1, 5)));
       if (reply === failed) {
         failures += 1;

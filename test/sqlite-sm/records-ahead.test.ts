@@ -22,7 +22,7 @@ describe('Records that are decoded ahead', () => {
 
   function takeAll(payload: Buffer, isSilent = false): string[] {
     const names: string[] = [];
-    for (let offset = 0; offset < payload.length; ) {
+    for (let offset = 0; offset < payload.length;) {
       const record = ahead.next(payload, offset, isSilent);
       names.push('args' in record ? record.args.join(' ') : 'transaction');
       offset = record.end;

@@ -66,7 +66,7 @@ export function framesOf(path: string): FramePart[] {
   const bytes = fs.readFileSync(path);
   const segmentId = bytes.subarray(56, 72);
   const frames: FramePart[] = [];
-  for (let start = frameAlignment; start < bytes.length; ) {
+  for (let start = frameAlignment; start < bytes.length;) {
     const frame = decodeFrame(bytes.subarray(start), segmentId);
     if (frame === undefined) break;
     const { rows, bodyBytes, byteLength } = frame;

@@ -57,8 +57,7 @@ interface Original {
 
 /** The outcome of a start: the values of all keys, or why there are none. */
 type Outcome =
-  | { readonly values: readonly (string | null)[]; readonly startedFrom: string }
-  | Refused;
+  { readonly values: readonly (string | null)[]; readonly startedFrom: string } | Refused;
 
 describe('A replica whose files are damaged [slow]', () => {
   let parent: string;

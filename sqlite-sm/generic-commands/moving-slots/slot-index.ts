@@ -82,7 +82,7 @@ export class SlotIndex {
 
   /** Does one slice of work. Returns true when the index has all present keys. */
   update(): boolean {
-    for (let work = 0; work < sliceWork; ) {
+    for (let work = 0; work < sliceWork;) {
       if (this.#queued.length > 0) {
         work += this.#addQueued(sliceWork - work);
         continue;

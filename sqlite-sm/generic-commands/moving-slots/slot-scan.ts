@@ -92,7 +92,7 @@ export class SlotScan extends SlicedRead {
     const index = known?.keys === keys && known.slot === slot ? known : SlotIndex.of(keys, slot);
     this.#index = index;
     if (!index.update()) return undefined;
-    for (let from = position; from < positionCount; ) {
+    for (let from = position; from < positionCount;) {
       const { found, end } = index.read(from, Math.max(1, limit - rows.length));
       for (const [at, key] of found.entries()) {
         // A cursor cannot point between keys with the same position.

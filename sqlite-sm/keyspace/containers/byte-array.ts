@@ -62,7 +62,7 @@ export class ByteArray {
     assert(start + length <= this.length, 'The bytes exist');
     this.#data.owner.budget.write(length);
     const bytes = Buffer.allocUnsafe(length);
-    for (let done = 0; done < length; ) {
+    for (let done = 0; done < length;) {
       const offset = this.#offsetOf(start + done);
       done += this.#memoryAt(start + done).copy(bytes, done, offset, offset + length - done);
     }
@@ -88,7 +88,7 @@ export class ByteArray {
   write(start: number, bytes: Uint8Array): void {
     assert(start + bytes.length <= this.length, 'The bytes exist');
     this.#data.owner.budget.read(bytes.length);
-    for (let at = start; at < start + bytes.length; ) {
+    for (let at = start; at < start + bytes.length;) {
       const page = Math.floor(at / pageBytes);
       const piece = bytes.subarray(at - start, (page + 1) * pageBytes - start);
       const offset = this.#offsetOf(at);

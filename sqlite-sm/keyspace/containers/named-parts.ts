@@ -80,7 +80,7 @@ export function patch(
     }
   }
   for (const element of added) {
-    const isNew = !many.find(element.name);
+    const isNew: boolean = !many.find(element.name);
     assert(isNew || many.number === element.number, 'The removal of a name precedes its return');
     many.put(element);
     data.put(element);

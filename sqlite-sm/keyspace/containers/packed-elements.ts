@@ -196,14 +196,14 @@ export class PackedElements {
   }
 
   walk(from: number, onElement: (element: Element) => boolean): void {
-    for (this.rewind(); this.next(); ) {
+    for (this.rewind(); this.next();) {
       if (this.number >= from && !onElement(this.element)) return;
     }
   }
 
   visit(onStored: OnStored): void {
     const { bytes } = this.#data;
-    for (this.rewind(); this.next(); ) {
+    for (this.rewind(); this.next();) {
       onStored(bytes, this.nameStart, this.valueStart, this.#nextAt, this.detail);
     }
   }
@@ -230,7 +230,7 @@ export class PackedElements {
     const { bytes } = this.#data;
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     const details: number[] = [];
-    for (this.rewind(); this.next(); ) {
+    for (this.rewind(); this.next();) {
       if (this.#hasDetail) details.push(view.getFloat64(this.nameStart - detailBytes, true));
     }
     this.#details = details;
@@ -239,7 +239,7 @@ export class PackedElements {
 
   namesBefore(isBefore: (detail: number) => boolean, limit: number): Buffer[] {
     const found: { readonly name: Buffer; readonly detail: number }[] = [];
-    for (this.rewind(); this.next(); ) {
+    for (this.rewind(); this.next();) {
       const { detail } = this;
       if (detail === undefined || !isBefore(detail)) continue;
       found.push({ name: Buffer.from(this.name), detail });

@@ -89,7 +89,7 @@ function apply(find: Find, keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const counter = keyspace.numbers.last;
   const { cheapChanges, changeWeight } = budget.left;
   try {
-    for (let offset = 0; offset < records.length; ) {
+    for (let offset = 0; offset < records.length;) {
       const record = decode(records, offset);
       // Several commands are priced as in a script, because they may have to be undone.
       if (offset === 0 && record?.end !== records.length) budget.weighChanges(2);

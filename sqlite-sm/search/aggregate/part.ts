@@ -49,7 +49,7 @@ export function packRow(packer: Packer, { cells, order }: Row): void {
 
 export function* unpackRows(chunks: readonly Buffer[]): Rows {
   for (const chunk of chunks) {
-    for (const unpacker = new Unpacker(chunk); !unpacker.isAtEnd; ) {
+    for (const unpacker = new Unpacker(chunk); !unpacker.isAtEnd;) {
       yield { cells: unpacker.cells(), order: unpacker.text() };
     }
   }

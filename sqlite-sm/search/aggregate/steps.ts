@@ -60,7 +60,7 @@ export class StepReader {
       this.loadsAll = true;
       return;
     }
-    for (const list = this.#list('LOAD'); !list.isAtEnd; ) {
+    for (const list = this.#list('LOAD'); !list.isAtEnd;) {
       const identifier = this.#property(list, 'LOAD');
       this.loads.push({ identifier, name: list.accept('AS') ? list.take('AS') : identifier });
     }
@@ -78,7 +78,7 @@ export class StepReader {
 
   #group(): void {
     const keys: Bytes[] = [];
-    for (const list = this.#list('GROUPBY'); !list.isAtEnd; ) {
+    for (const list = this.#list('GROUPBY'); !list.isAtEnd;) {
       keys.push(this.#property(list, 'GROUPBY'));
     }
     const reducers: Reducer[] = [];
@@ -95,7 +95,7 @@ export class StepReader {
   #sort(): void {
     const keys: SortKey[] = [];
     let max = 0;
-    for (const list = this.#list('SORTBY'); !list.isAtEnd; ) {
+    for (const list = this.#list('SORTBY'); !list.isAtEnd;) {
       // node-redis counts MAX among the arguments.
       if (list.accept('MAX')) max = list.integer('MAX');
       else if (list.keyword === 'ASC' || list.keyword === 'DESC') {

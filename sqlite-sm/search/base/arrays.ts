@@ -3,13 +3,7 @@
 import assert from 'node:assert/strict';
 
 type Numbers =
-  | Uint8Array
-  | Int16Array
-  | Uint16Array
-  | Uint32Array
-  | Int32Array
-  | Float32Array
-  | Float64Array;
+  Uint8Array | Int16Array | Uint16Array | Uint32Array | Int32Array | Float32Array | Float64Array;
 
 interface NumbersClass<Array extends Numbers> {
   new (length: number): Array;

@@ -105,7 +105,7 @@ export function packHit(
 
 export function* unpackHits(chunks: readonly Buffer[]): Generator<LoadedHit, undefined> {
   for (const chunk of chunks) {
-    for (const unpacker = new Unpacker(chunk); !unpacker.isAtEnd; ) {
+    for (const unpacker = new Unpacker(chunk); !unpacker.isAtEnd;) {
       const key = unpacker.text();
       const rank = unpacker.cell() as Rank;
       const [explanation, score] = optionalTextAndNumber(unpacker);

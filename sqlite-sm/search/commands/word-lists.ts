@@ -33,7 +33,7 @@ export function synonymsCall([, index]: readonly Bytes[]): CatalogCall {
     *merge([part], protocol) {
       const lines = linesOf(part!);
       const pairs = new EncodedElements(protocol);
-      for (let next = lines.next().value; next !== undefined; ) {
+      for (let next = lines.next().value; next !== undefined;) {
         const word: Bytes = next;
         const groups: Reply[] = [];
         for (; next === word; next = lines.next().value) {

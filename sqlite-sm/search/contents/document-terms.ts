@@ -48,7 +48,7 @@ export class DocumentTerms {
 
   /** Moves some of the terms to the postings. Returns whether more are left. */
   moveTo(postings: Postings, document: number): boolean {
-    for (const end = Math.max(0, this.#count - termsPerYield); this.#count > end; ) {
+    for (const end = Math.max(0, this.#count - termsPerYield); this.#count > end;) {
       const at = --this.#count;
       const frequency = Math.min(this.#frequencies[at]!, this.#limit);
       postings.add(this.#terms[at]!, document, this.#fields[at]!, frequency);

@@ -26,10 +26,7 @@ export interface Extract extends KeyFacts {
 
 /** Texts and tags, numbers, longitudes and latitudes in turn, vectors, or a shape. */
 export type FieldValues =
-  | readonly Bytes[]
-  | readonly number[]
-  | readonly Uint8Array[]
-  | readonly Shape[];
+  readonly Bytes[] | readonly number[] | readonly Uint8Array[] | readonly Shape[];
 
 const latitudeMax = 85.05112878;
 const valuesPerYield = 1024;

@@ -136,7 +136,7 @@ export class GraphColumn {
     );
     const { removalCount } = query.documents!;
     const done = new Set<number>();
-    for (let count = 1; count > 0; ) {
+    for (let count = 1; count > 0;) {
       const bounds: { document: number; bound: number }[] = [];
       for (
         let batch = 0;

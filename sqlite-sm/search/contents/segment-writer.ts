@@ -95,7 +95,7 @@ export class SegmentWriter {
         continue;
       }
       if (field.type !== 'TEXT' && field.type !== 'TAG') {
-        for (let next = 0; next < values.length; ) {
+        for (let next = 0; next < values.length;) {
           next = this.#addNumbers(at, field, values, next);
           if (next < values.length) yield;
         }

@@ -147,7 +147,7 @@ export class Segment {
   /** As in `DocumentTable`. */
   remove(document: number, removalCount: number): void {
     const { liveCounts } = this.postings;
-    for (const tokens = this.tokensOf(document); !tokens.isAtEnd; ) {
+    for (const tokens = this.tokensOf(document); !tokens.isAtEnd;) {
       const token = tokens.next();
       if ((token & tokenBits.first) !== 0) liveCounts[token >>> tokenShift]!--;
     }

@@ -71,7 +71,7 @@ export class SortedTerms {
   /** Appends the terms that match. Those that are added meanwhile may be missed. */
   *select(pattern: Pattern, maySkip: boolean, selected: number[]): Work {
     this.sort();
-    for (let at = 0; ; ) {
+    for (let at = 0; ;) {
       at = this.#selectSome(at, pattern, maySkip, selected);
       if (at === this.#count) return;
       const term = this.#entries[2 * at + 1]!;
@@ -86,7 +86,7 @@ export class SortedTerms {
     const { bytes, offsets } = this.#strings;
     const count = this.#count;
     let at = from;
-    for (let left = yieldBytes; at < count && left > 0; ) {
+    for (let left = yieldBytes; at < count && left > 0;) {
       const term = this.#entries[2 * at++ + 1]!;
       const start = offsets[term]!;
       const end = offsets[term + 1]!;

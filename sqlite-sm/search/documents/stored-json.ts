@@ -73,7 +73,7 @@ export class StoredJson implements StoredDocument {
     for (let at = 0; at < matches.length; at++) {
       const { start } = matches[at]!;
       const isSpread = spreadsArrays && text.byteAt(start) === openBracket;
-      for (let from = isSpread ? text.firstChild(start) : start; from >= 0; ) {
+      for (let from = isSpread ? text.firstChild(start) : start; from >= 0;) {
         const end = text.endOf(from);
         text.budget.spend(valueSteps);
         text.budget.write(end - from);

@@ -164,7 +164,7 @@ export class Graph {
         found.push({ graph: this, node: Math.abs(beam.nodes[at]!), estimate: beam.distances[at]! });
       }
     };
-    for (let generation = -1; generation !== this.generation; ) {
+    for (let generation = -1; generation !== this.generation;) {
       ({ generation } = this);
       found.length = 0;
       // In this order, a node that is linked meanwhile is not missed.
@@ -187,7 +187,7 @@ export class Graph {
     beam.reset(0);
     beam.enter(0, ef);
     for (const state of [states.waiting, states.linking]) {
-      for (let next = 1; next < nodeCount; ) {
+      for (let next = 1; next < nodeCount;) {
         let count = 0;
         while (count < countMax && next < nodeCount) {
           const node = this.find(state, next);

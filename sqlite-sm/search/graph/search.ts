@@ -112,7 +112,7 @@ function* offerInOrder(
     }
     const labels = index.labelsOf(idOf(graph, node), equalVectorsMax);
     if (labels === undefined) break;
-    for (let at = 0; at < labels.length; ) {
+    for (let at = 0; at < labels.length;) {
       try {
         if (collector.offer(labels[at]!, at > 0)) yield;
         at++;

@@ -63,7 +63,7 @@ export class WordFinder {
     const known = new Map<Bytes, number>();
     const stopWords = stopWordsOf(this.#definition);
     let previous = 0;
-    for (words.reset(text, language, this.#definition); words.next(); ) {
+    for (words.reset(text, language, this.#definition); words.next();) {
       if (words.length === 0 || found.count % 128 === 127) yield;
       if (words.length === 0) continue;
       const { word, bigram } = words;

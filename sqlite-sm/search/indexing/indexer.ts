@@ -205,7 +205,7 @@ export class Indexer {
   }
 
   *#work(): Task {
-    for (let count = 1; count > 0; ) {
+    for (let count = 1; count > 0;) {
       count = this.#batches.length > 0 ? yield* this.#indexBatch() : yield* this.#indexBacklog();
       if (this.#loading === undefined) yield* this.contents.growGraphs(this.isComplete);
       if (this.#scan === undefined) count += yield* this.#clean(Math.max(count, keysPerTurn));

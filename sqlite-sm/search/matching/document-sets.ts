@@ -62,7 +62,7 @@ export function findCommon(
 
 function searchCommon(list: Uint16Array, start: number, end: number, others: Documents): number {
   let count = 0;
-  for (let at = start, otherAt = 0; at < end && otherAt < others.length; ) {
+  for (let at = start, otherAt = 0; at < end && otherAt < others.length;) {
     const document = list[at]!;
     const other = others[otherAt]!;
     if (document < other) at = seek(list, at + 1, end, other);

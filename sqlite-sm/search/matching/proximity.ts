@@ -31,7 +31,7 @@ export function* nearDocuments(
     let [field, position] = [-1, 0];
     let parts: number[] = [];
     window.reset();
-    for (const tokens = segment.tokensOf(document); !tokens.isAtEnd; ) {
+    for (const tokens = segment.tokensOf(document); !tokens.isAtEnd;) {
       const token = tokens.next();
       const number = token >>> tokenShift;
       if ((token & tokenBits.field) !== 0) {

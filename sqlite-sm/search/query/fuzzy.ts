@@ -33,7 +33,7 @@ export class FuzzyPattern implements Pattern {
     this.#distance = distance;
     const bytes = bufferOf(word);
     const characters: number[] = [];
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const next = characterEnd(bytes, at, bytes.length);
       characters.push(packed(bytes, at, next));
       at = next;
@@ -51,7 +51,7 @@ export class FuzzyPattern implements Pattern {
 
   matches(bytes: Uint8Array, start: number, end: number): boolean {
     this.#count = 0;
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       const next = characterEnd(bytes, at, end);
       this.#offsets[this.#count + 1] = next - start;
       if (!this.#step(this.#count, packed(bytes, at, next))) return false;

@@ -157,7 +157,7 @@ export class WordExpander {
   *#visitWords(text: Bytes, onWord: (words: Words) => void): Work {
     const words = spareWords ?? new Words();
     spareWords = undefined;
-    for (words.reset(text, this.#language, this.#definition); words.next(); ) {
+    for (words.reset(text, this.#language, this.#definition); words.next();) {
       this.#scanner.countItem();
       if (words.length === 0 || this.#scanner.isPauseDue(words.length)) yield;
       if (words.length > 0) onWord(words);

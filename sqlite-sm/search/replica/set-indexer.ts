@@ -179,7 +179,7 @@ export class SetIndexer {
   /** Up to the element that is the last one now. Returns false if memory is full before. */
   *#addNew(index: GraphIndex): Task<boolean> {
     const { lastNumber } = this.#rows;
-    for (let left = 0; left === 0; ) {
+    for (let left = 0; left === 0;) {
       yield* this.#pause();
       if (this.#options.memory.isFull) return false;
       left = this.#step;

@@ -26,7 +26,7 @@ export function lowerCase(bytes: Bytes): Bytes {
 function lowerCaseOfUtf8(source: Buffer): Bytes {
   const target = Buffer.allocUnsafe(2 * source.length);
   let end = 0;
-  for (let at = 0; at < source.length; ) {
+  for (let at = 0; at < source.length;) {
     let code = source[at++]!;
     if (code >= 0x80) {
       const restLength = code < 0xe0 ? 1 : code < 0xf0 ? 2 : 3;

@@ -27,7 +27,7 @@ const gaps = new Map<Bytes, RegExp>();
 export function* tagsOf(value: Bytes, field: TagOptions): Iterable<Bytes> {
   const { separator } = field;
   const gap = field.indexesEmpty ? undefined : gapOf(separator);
-  for (let start = 0; start <= value.length; ) {
+  for (let start = 0; start <= value.length;) {
     if (gap !== undefined) start = endOf(gap, value, start);
     const found = separator === '' ? -1 : value.indexOf(separator, start);
     const end = found < 0 ? value.length : found;

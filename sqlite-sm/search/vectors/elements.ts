@@ -33,7 +33,7 @@ export function vectorOfBytes(field: VectorField, bytes: Bytes): Uint8Array {
 export function* vectorsOfJson(field: VectorField, texts: readonly Bytes[]): Work<Uint8Array[]> {
   const reader = new JsonVectorReader(field);
   for (const text of texts) {
-    for (let at = 0; at < text.length; ) {
+    for (let at = 0; at < text.length;) {
       at = reader.readSlice(text, at);
       yield;
     }

@@ -44,7 +44,7 @@ export function packElements(elements: readonly Element[]): Buffer {
 /** Names and values are views of `bytes`. */
 export function unpackElements(bytes: Buffer): Element[] {
   const elements: Element[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const element = unpackElementAt(bytes, at);
     elements.push(element);
     at += headBytes + element.name.length + (element.value?.length ?? 0);

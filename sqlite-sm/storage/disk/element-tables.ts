@@ -157,7 +157,7 @@ export class ElementTables {
       return kind === dropElementsKind || (isLast && !dropped.has(collection));
     });
     if (this.#mayAddTails) this.#addTailsFor(last);
-    for (let start = 0; start < last.length; ) {
+    for (let start = 0; start < last.length;) {
       const end = endOfSeries(last, start);
       this.#writeSeries(last, start, end);
       start = end;
@@ -234,7 +234,7 @@ function changesOf(slices: readonly Buffer[]): Change[] {
   for (const { buffer: memory, byteOffset, length } of slices) {
     const fields = new DataView(memory, byteOffset, length);
     const slice = { memory, byteOffset, fields };
-    for (let offset = 0; offset < length; ) {
+    for (let offset = 0; offset < length;) {
       const change = {
         kind: fields.getUint8(offset),
         typeCode: fields.getUint8(offset + 1),

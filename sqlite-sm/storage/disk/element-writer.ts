@@ -68,7 +68,7 @@ export class ElementWriter {
   put(elements: readonly PackedElement[], start: number, end: number): void {
     const { collection, number } = elements[start]!;
     this.#tails?.remove(collection, number, number + (end - start));
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       const count = end - at >= putAtOnce ? putAtOnce : 1;
       const values: SqlValue[] = [collection, number + (at - start)];
       for (let i = 0; i < count; i++) this.#addContents(values, elements[at++]!);

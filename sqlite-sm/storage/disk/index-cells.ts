@@ -59,12 +59,12 @@ export class IndexCells {
 
   /** `next` continues with the first row for which `isBefore` is false. */
   seek(isBefore: (page: Buffer, start: number) => boolean): void {
-    for (this.#depth = 1; ; ) {
+    for (this.#depth = 1; ;) {
       const level = this.#levels[this.#depth - 1]!;
       const { page, isLeaf, cellCount } = level;
       const startOf = (cell: number) => page.readUInt16BE((isLeaf ? 8 : 12) + 2 * cell);
       let cell = 0;
-      for (let high = cellCount; cell < high; ) {
+      for (let high = cellCount; cell < high;) {
         const middle = (cell + high) >>> 1;
         if (isBefore(page, startOf(middle) + (isLeaf ? 0 : 4))) cell = middle + 1;
         else high = middle;

@@ -17,7 +17,7 @@ export function* interleavedRows(
   const inOrder = makePass();
   const renamed = makePass();
   for (let rows = keys.next(); rows !== undefined; rows = keys.next()) {
-    for (let at = 0; at < rows.length; ) {
+    for (let at = 0; at < rows.length;) {
       const type = rows[at + 1]!;
       const nameLength = rows.readUInt32LE(at + 4);
       const valueLength = rows[at + 12]! & noValueFlag ? 0 : rows.readUInt32LE(at + 8);

@@ -23,7 +23,7 @@ export function unpackElements(rows: Buffer, onElement: (element: LoadedElement)
   assert(rows.byteOffset % 8 === 0, 'Rows are aligned');
   const words = new Uint32Array(rows.buffer, rows.byteOffset, rows.length >>> 2);
   const numbers = new Float64Array(rows.buffer, rows.byteOffset, rows.length >>> 3);
-  for (let offset = 0; offset < rows.length; ) {
+  for (let offset = 0; offset < rows.length;) {
     const word = offset >>> 2;
     const number = offset >>> 3;
     const nameLength = words[word + 1] as number;
@@ -48,7 +48,7 @@ export function unpackRows(rows: Buffer, onRow: (row: LoadedRow) => void): void 
   assert(rows.byteOffset % 8 === 0, 'Rows are aligned');
   const words = new Uint32Array(rows.buffer, rows.byteOffset, rows.length >>> 2);
   const numbers = new Float64Array(rows.buffer, rows.byteOffset, rows.length >>> 3);
-  for (let offset = 0; offset < rows.length; ) {
+  for (let offset = 0; offset < rows.length;) {
     const word = offset >>> 2;
     const number = offset >>> 3;
     const nameLength = words[word + 1] as number;

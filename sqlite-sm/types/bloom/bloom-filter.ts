@@ -153,7 +153,7 @@ export class BloomFilter implements Collection {
   /** Where the last sub-filter begins; undefined if one of them has the item. */
   #findPlace(positions: Positions): number | undefined {
     const { bytes } = this;
-    for (let at = headBytes; ; ) {
+    for (let at = headBytes; ;) {
       if (this.#hasBits(at, positions)) return undefined;
       const next = at + storedLengthOf(bytes.numberAt(at + ofSubFilter.byteLength));
       if (next === bytes.length) return at;

@@ -93,7 +93,7 @@ export class JsonDocument implements Collection {
     const pieces = old.slice(0, firstChanged);
     let kept = firstChanged;
     let writtenBytes = 0;
-    for (let next = 0; next < edits.length; ) {
+    for (let next = 0; next < edits.length;) {
       const first = sequence.indexAt(edits[next]!.from);
       const output = new Output(budget);
       let at = sequence.startOf(first);
@@ -282,7 +282,7 @@ export class JsonDocument implements Collection {
 
 function unpack({ bytes, start, end }: CollectionData): Sequence {
   const pieces: Piece[] = [];
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const piece = unpackPiece(bytes, at);
     pieces.push(piece);
     at = piece.start + piece.byteLength;

@@ -170,7 +170,7 @@ export class JsonText {
   walk(container: number, onChild: OnChild, first = container + 1): void {
     if (this.isEmpty(container)) return;
     const isObject = this.byteAt(container) === c.openBrace;
-    for (let from = first; from >= 0; ) {
+    for (let from = first; from >= 0;) {
       const start = isObject ? this.endOfName(from) : from;
       const end = this.endOf(start);
       if (onChild(from, start, end) === false) return;

@@ -28,7 +28,7 @@ function* writeSorted(output: Output, text: JsonText, start: number, end: number
   if (!c.isOpening(first)) return text.writeTo(output, start, end);
   output.addByte(first);
   if (first === c.openBracket) {
-    for (let from = text.firstChild(start); from >= 0; ) {
+    for (let from = text.firstChild(start); from >= 0;) {
       const to = text.endOf(from);
       if (from > start + 1) output.addByte(c.comma);
       yield* writeSorted(output, text, from, to);
@@ -53,7 +53,7 @@ interface Member extends Child {
 
 function* sortedMembers(text: JsonText, object: number): Work<Member[]> {
   const members: Member[] = [];
-  for (let from = text.firstChild(object); from >= 0; ) {
+  for (let from = text.firstChild(object); from >= 0;) {
     const start = text.endOfName(from);
     const to = text.endOf(start);
     text.budget.spend(jsonPrices.sortedMember);

@@ -88,7 +88,7 @@ export function pageOf(elements: readonly Element[]): ListPage {
   const bytes = Buffer.allocUnsafeSlow(lengths.reduce((sum, length) => sum + length, 0));
   const blocks: PageBlock[] = [];
   let end = 0;
-  for (let first = 0; first < elements.length; ) {
+  for (let first = 0; first < elements.length;) {
     const position = elements[first]!.number;
     const start = end;
     let count = 0;

@@ -127,7 +127,7 @@ export class Quicklist implements Large {
   /** Adds elements that have their positions already, without reporting a change. */
   take(block: ElementBlock): void {
     const { bytes, start, end, position } = block;
-    for (let at = start, before = 0; at < end; ) {
+    for (let at = start, before = 0; at < end;) {
       const from = at;
       const first = before;
       do {
@@ -208,7 +208,7 @@ export class Quicklist implements Large {
 
   /** One after the other, so that the last one is the outermost. */
   push(values: readonly Uint8Array[], isLeft: boolean): void {
-    for (let next = 0; next < values.length; ) {
+    for (let next = 0; next < values.length;) {
       next = isLeft ? this.#fillFirst(values, next) : this.#fillLast(values, next);
       if (next < values.length) this.#addNode(values[next] as Uint8Array, isLeft);
     }

@@ -39,7 +39,7 @@ export function rebuildByAdding(
 }
 
 export function* pagesOf(collection: Collection): Generator<CopiedElement[], void, void> {
-  for (let from = Number.NEGATIVE_INFINITY; ; ) {
+  for (let from = Number.NEGATIVE_INFINITY; ;) {
     const page: CopiedElement[] = [];
     let byteLength = 0;
     collection.walk(from, (element) => {

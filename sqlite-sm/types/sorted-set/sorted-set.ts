@@ -155,7 +155,7 @@ export class SortedSet implements Collection {
     // Redis searches small sets from the front, too.
     const isLinear = this.count <= listpackMembersMax;
     let low = 0;
-    for (let high = this.count; low < high; ) {
+    for (let high = this.count; low < high;) {
       const rank = isLinear ? low : (low + high) >>> 1;
       const member = indexed?.nameAtRank(rank) ?? this.#inOrder()[rank]!.member;
       if (bound.isAfter(0, () => member)) low = rank + 1;

@@ -42,7 +42,7 @@ function digitCount(length: number): number {
 /** Views of the bytes. */
 export function unpackTexts(packed: Buffer, from = 0, end = packed.length): Buffer[] {
   const texts: Buffer[] = [];
-  for (let at = from; at < end; ) {
+  for (let at = from; at < end;) {
     let length = 0;
     for (; packed[at] !== colon; at++) length = 10 * length + (packed[at] as number) - zero;
     const start = at + 1;

@@ -256,7 +256,7 @@ export class StreamGroups {
     limit = Number.POSITIVE_INFINITY,
   ): IterableIterator<Pending> {
     let from = pendingName(group, id);
-    for (let left = limit; left > 0; ) {
+    for (let left = limit; left > 0;) {
       const size = Math.min(left, pageSize);
       const page = this.#pendingPage(group, consumer, from, size);
       yield* page;

@@ -62,7 +62,7 @@ export class StreamPage {
   /** A copy without the removed entries. */
   compacted(capacity: number): StreamPage {
     const page = new StreamPage(capacity, this.#baseNumber);
-    for (let index = 0; index < this.count; ) {
+    for (let index = 0; index < this.count;) {
       const start = this.offsetOf(index);
       let end = start;
       for (; index < this.count && this.offsetOf(index) === end; index++) {

@@ -95,12 +95,12 @@ export class Matcher {
       found.push(range);
       this.#steps += 10 * suggestionPrices.probe;
     };
-    for (let node = root; node.first < node.end && node.depth < prefix.length; ) {
+    for (let node = root; node.first < node.end && node.depth < prefix.length;) {
       const next = node.depth + widthOf(prefix[node.depth]!);
       // A deletion. That of the last character includes its other edits.
       addRest(node, next);
       if (next === prefix.length) break;
-      for (let rank = node.first; rank < node.end; ) {
+      for (let rank = node.first; rank < node.end;) {
         if (this.#steps > fuzzyStepsMax) return undefined;
         const child = this.#childAt(node, rank);
         rank = child.end;

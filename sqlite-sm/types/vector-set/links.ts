@@ -162,7 +162,7 @@ export class Links {
   #distance(a: number, b: number): number {
     const words = this.#signatures;
     let count = 0;
-    for (let i = a * signatureWords, j = b * signatureWords, end = i + signatureWords; i < end; ) {
+    for (let i = a * signatureWords, j = b * signatureWords, end = i + signatureWords; i < end;) {
       const first =
         nibbleCounts(words[i]! ^ words[j]!) + nibbleCounts(words[i + 1]! ^ words[j + 1]!);
       const second =

@@ -116,7 +116,7 @@ interface Contents {
 
 function* rowsOf({ view }: VectorSet): Generator<Row, void, void> {
   const pageLength = 256;
-  for (let from = 0; ; ) {
+  for (let from = 0; ;) {
     const page: Row[] = [];
     view.walk(from, ({ number, name, value }) => {
       from = number + 1;

@@ -155,7 +155,7 @@ export class ReplicaLease {
         fs.mkdirSync(join(path, '..'), { recursive: true });
         fs.writeFileSync(path, '', { mode: 0o600 });
       });
-      for (let offset = 0; offset < byteLength; ) {
+      for (let offset = 0; offset < byteLength;) {
         const piece = await client.bytes(...command, 'READ', this.offer.leaseId, name, `${offset}`);
         if (piece.length === 0) throw new DirectoryError(`its file "${name}" is cut short`);
         onDisk(directory, () => fs.appendFileSync(path, piece));

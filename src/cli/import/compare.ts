@@ -264,7 +264,7 @@ class Comparison {
 async function* oneAhead<Batch>(
   batches: AsyncGenerator<Batch, void, void>,
 ): AsyncGenerator<Batch, void, void> {
-  for (let next = batches.next(); ; ) {
+  for (let next = batches.next(); ;) {
     const result = await next;
     if (result.done) return;
     next = batches.next();

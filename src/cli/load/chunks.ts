@@ -9,7 +9,7 @@ export async function peek<Chunk extends { readonly length: number }>(
   sizeOf = (chunk: Chunk): number => chunk.length,
 ): Promise<[first: Chunk[], all: Chunks<Chunk>]> {
   const first: Chunk[] = [];
-  for (let total = 0; total < size; ) {
+  for (let total = 0; total < size;) {
     const next = await chunks.next();
     if (next.done) break;
     first.push(next.value);

@@ -80,7 +80,7 @@ export class ConnectionState {
     if (name === 'client' && keywordAt(command, 1) === 'setname') settings.setname = command;
     if (name !== 'hello' || command.length === 1) return;
     settings.hello = command.slice(0, 2);
-    for (const rest = command.slice(2); rest.length > 0; ) {
+    for (const rest = command.slice(2); rest.length > 0;) {
       if (keywordAt(rest, 0) === 'auth') settings.auth = rest.splice(0, 3);
       else settings.setname = ['CLIENT', ...rest.splice(0, 2)];
     }

@@ -110,7 +110,7 @@ export class Session {
 
   async #exchange(command: Command, signal: AbortSignal): Promise<boolean> {
     this.#client.write(command);
-    for (let left = isUnsubscribe(command) ? Math.max(1, command.length - 1) : 1; left > 0; ) {
+    for (let left = isUnsubscribe(command) ? Math.max(1, command.length - 1) : 1; left > 0;) {
       const reply = await this.#client.read();
       if (reply.type === 'push' && !textOf(reply.items[0]).endsWith('unsubscribe')) {
         // As with redis-cli, scripts get only the replies to their commands.

@@ -150,7 +150,7 @@ function hello(context: ServerContext, session: Session, args: readonly Buffer[]
   let name: string | undefined;
   // As in Redis, the last one counts.
   let login: Login | undefined;
-  for (let at = 2; at < args.length; ) {
+  for (let at = 2; at < args.length;) {
     const option = lowerCase(args[at]!);
     if (option === 'auth' && at + 2 < args.length) {
       login = [args[at + 1]!, args[at + 2]!];

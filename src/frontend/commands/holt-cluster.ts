@@ -164,7 +164,7 @@ function parseScale(words: readonly Buffer[]): ClusterRequest | ErrorReply {
   const revision = Number(words[0]!.toString('latin1'));
   if (!Number.isSafeInteger(revision)) return errorReply('ERR the revision is a whole number');
   const changes: ClusterRequest[] = [];
-  for (let at = 1; at < words.length; ) {
+  for (let at = 1; at < words.length;) {
     const name = lowerCase(words[at]!);
     if (!scaleVerbs.includes(name)) {
       return errorReply(`ERR SCALE takes only ${scaleVerbs.join(', ').toUpperCase()}`);

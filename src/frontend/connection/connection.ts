@@ -179,10 +179,10 @@ export class Connection implements ReplyTarget, InPlaceReader {
     session.client = this;
     this.parser.authenticated = session.isAuthenticated;
     this.#listen(socket);
-    socket.once('data', (first) => {
+    socket.once('data', (first: Buffer) => {
       if (owner.takeFirst?.(this, socket, first) === true) return;
       this.#direct = DirectWrite.of(socket);
-      socket.on('data', (chunk) => this.#onData(chunk));
+      socket.on('data', (chunk: Buffer) => this.#onData(chunk));
       readInPlace(socket, this);
       this.#onData(first);
     });
@@ -200,7 +200,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
   continueOver(socket: Socket): void {
     this.#socket = socket;
     this.#listen(socket);
-    socket.on('data', (chunk) => this.#onData(chunk));
+    socket.on('data', (chunk: Buffer) => this.#onData(chunk));
   }
 
   /** Tells the client why, and closes the connection. */

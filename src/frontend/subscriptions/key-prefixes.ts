@@ -67,7 +67,7 @@ export class KeyPrefixes<Client> {
   #pathTo(text: string): Node<Client>[] {
     const path: Node<Client>[] = [];
     let node: Node<Client> | undefined = this.#root;
-    for (let at = 0; node !== undefined && text.startsWith(node.label, at); ) {
+    for (let at = 0; node !== undefined && text.startsWith(node.label, at);) {
       path.push(node);
       at += node.label.length;
       node = node.children.get(text.charAt(at));

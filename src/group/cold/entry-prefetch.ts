@@ -48,7 +48,7 @@ export class EntryPrefetch {
     if (!cold.isFetchUseful || cold.isStalled) return true;
     if (!this.#waits(appliedIndex + 1) && !this.#beginsFetch(appliedIndex + 1, entryAt))
       return true;
-    for (let bytes = 0; bytes < examinedBytesMax && this.#byteLength < memoryShares.fetchBytes; ) {
+    for (let bytes = 0; bytes < examinedBytesMax && this.#byteLength < memoryShares.fetchBytes;) {
       const entry = entryAt(this.#examinedIndex + 1);
       if (entry === undefined || entry.index > appliedIndex + entriesAheadMax) break;
       const fetch = this.#examine(entry);

@@ -262,7 +262,7 @@ export class Coordinator {
     const { term } = log;
     this.#undecided = newBatchId();
     yield* this.#prepare(batch, this.#undecided);
-    for (const preparedMs = monotonicMs(); ; ) {
+    for (const preparedMs = monotonicMs(); ;) {
       if (!log.isServing || log.term !== term) return this.#abandon(batch);
       const groups = batch.corrections.next(monotonicMs() - preparedMs);
       if (groups.length === 0) break;

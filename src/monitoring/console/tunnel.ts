@@ -44,7 +44,7 @@ export class Tunnel extends Duplex {
 
   #takeOutput(): Buffer {
     const pieces: Buffer[] = [];
-    for (let space = responseBytesMax; space > 0 && this.#output !== undefined; ) {
+    for (let space = responseBytesMax; space > 0 && this.#output !== undefined;) {
       const { bytes, done } = this.#output;
       // The writer may reuse its memory after `done`.
       pieces.push(Buffer.from(bytes.subarray(0, space)));

@@ -43,6 +43,6 @@ export async function serve(options: ServerOptions): Promise<Server> {
   process.on('SIGTERM', stop);
   process.on('SIGINT', stop);
   manager.ready();
-  tuneV8WhenBusy(() => server.hasReplicasOnWorkers);
+  tuneV8WhenBusy();
   return server;
 }

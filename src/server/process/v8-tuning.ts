@@ -16,18 +16,11 @@ import { nodeTimers } from '../../../raft/internal.js';
  */
 const heapGrowthPercent = 400;
 
-/**
- * How many bytes of its bytecode a function runs before V8 considers optimising it; an eighth of
- * the default. Most of Raft runs once for hundreds of commands, so the default leaves it
- * unoptimised long after the code of the commands is fast.
- */
-const interruptBudget = 8000;
-
 const checkMs = 1000;
 /** The server is under load when its event loop has worked for so long between two checks. */
 const busyMsMin = 50;
 
-export function tuneV8WhenBusy(hasReplicasOnWorkers: () => boolean): void {
+export function tuneV8WhenBusy(): void {
   let before = performance.eventLoopUtilization().active;
   let wasBusy = false;
   const cancel = nodeTimers.every(checkMs, () => {
@@ -38,8 +31,6 @@ export function tuneV8WhenBusy(hasReplicasOnWorkers: () => boolean): void {
     if (isBusy && wasBusy) {
       cancel();
       tune();
-      // Each thread compiles its own copy of the code. Doing so early would starve the server.
-      if (!hasReplicasOnWorkers()) optimizeEarly();
     }
     wasBusy = isBusy;
   });
@@ -52,11 +43,4 @@ function tune(): void {
   v8.setFlagsFromString('--no-allocation-site-pretenuring');
   // Little survives in the young generation, so helper threads mostly wait for each other.
   v8.setFlagsFromString('--no-parallel-scavenge');
-}
-
-function optimizeEarly(): void {
-  // V8 11 is that of Node.js 20. Later ones count calls instead, and complain about the flag.
-  if (process.versions.v8.startsWith('11.')) {
-    v8.setFlagsFromString(`--interrupt-budget=${interruptBudget}`);
-  }
 }

@@ -74,7 +74,7 @@ export function hostReplicas(
     replicas.onChange(change);
   };
   state.onChange({});
-  tuneV8WhenBusy(() => true);
+  tuneV8WhenBusy();
 }
 
 /** Made from the files that the main thread has read and checked. */

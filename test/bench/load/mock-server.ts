@@ -27,7 +27,7 @@ export class MockServer {
       socket.on('error', () => socket.destroy());
       const parser = new RequestParser();
       parser.authenticated = true;
-      socket.on('data', (chunk) => {
+      socket.on('data', (chunk: Buffer) => {
         parser.feed(chunk);
         for (let args = parser.next(); args !== undefined; args = parser.next()) {
           const words = args.map(String);

@@ -22,13 +22,7 @@ export type RedisState = ReadonlyMap<string, Value>;
 
 /** `undefined` is a value that no reply of the history shows. */
 export type ExpectedReply =
-  | string
-  | number
-  | bigint
-  | null
-  | undefined
-  | InAnyOrder
-  | readonly ExpectedReply[];
+  string | number | bigint | null | undefined | InAnyOrder | readonly ExpectedReply[];
 
 /** A list whose parts, each of so many texts, may come in any order. */
 export class InAnyOrder {

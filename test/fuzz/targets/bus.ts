@@ -119,7 +119,7 @@ function payloadOf(random: Random, kind: Entry['kind']): Buffer {
 
 /** Message by message as far as they can be followed: the sums fit, whatever they sum. */
 function resummed(bytes: Buffer): Buffer {
-  for (let start = 0; start + messageHeaderBytes <= bytes.length; ) {
+  for (let start = 0; start + messageHeaderBytes <= bytes.length;) {
     const header = bytes.subarray(start, start + messageHeaderBytes);
     const end = start + messageHeaderBytes + header.readUInt32LE(132);
     const body = bytes.subarray(start + messageHeaderBytes, end);

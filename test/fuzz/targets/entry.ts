@@ -36,7 +36,7 @@ function make(random: Random): Buffer {
 function check(input: Buffer): Verdict {
   const records: DecodedRecord[] = [];
   try {
-    for (let offset = 0; offset < input.length; ) {
+    for (let offset = 0; offset < input.length;) {
       const record = decodeRecord(input, offset);
       assert(record.end > offset, 'A record has an end behind its beginning');
       assert(record.end <= input.length, 'A record ends in the payload');

@@ -85,7 +85,7 @@ interface Transaction {
 function readAll(spool: MemorySpool, scope: Partial<Scope>, from = start) {
   const all: Transaction[] = [];
   try {
-    for (const reader = readerOf(spool, scope, from); reader.hasMore; ) {
+    for (const reader = readerOf(spool, scope, from); reader.hasMore;) {
       const { transactions, positionAfter } = reader.read();
       for (const [at, calls] of transactions.entries()) {
         const texts = calls.map(({ command, db, args }) => `${command.name} ${db} ${args}`);

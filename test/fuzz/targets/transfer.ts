@@ -69,7 +69,7 @@ function frameFrom(random: Random): TransferFrame {
 
 /** Frame by frame as far as they can be followed: the sums fit, whatever they sum. */
 function resummed(bytes: Buffer): Buffer {
-  for (let start = 0; start + frameHeaderBytes <= bytes.length; ) {
+  for (let start = 0; start + frameHeaderBytes <= bytes.length;) {
     const header = bytes.subarray(start, start + frameHeaderBytes);
     const end = start + frameHeaderBytes + header.readUInt32LE(bodyLengthOffset);
     const body = bytes.subarray(start + frameHeaderBytes, end);

@@ -27,7 +27,7 @@ export async function buildImage(directory: string): Promise<string> {
   const built = join(directory, 'sources');
   const results = await Promise.allSettled([
     run([...apart, 'debootstrap', '--variant=minbase', 'bookworm', root]),
-    runBuildStage(build, built, npmEnvironment(join(directory, 'prebuilds'))),
+    runBuildStage(build, built, npmEnvironment()),
   ]);
   for (const result of results) if (result.status === 'rejected') throw result.reason;
   await runImageStage(image, root, built);

@@ -54,7 +54,7 @@ export class RandomCommands {
   some(count: number, isWanted: (words: Words) => boolean): Words[] {
     const random = this.#random;
     const commands: Words[] = [];
-    for (let family = random.pick(this.#families); commands.length < count; ) {
+    for (let family = random.pick(this.#families); commands.length < count;) {
       const words = family();
       if (isWanted(words)) commands.push(...consumersOf(words), words);
       if (random.below(4) === 0) family = random.pick(this.#families);

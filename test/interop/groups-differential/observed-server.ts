@@ -139,7 +139,7 @@ export class ObservedServer {
 
 async function eventsOf(subscriber: RespConnection): Promise<Observation['events']> {
   const events: Record<string, string[]> = {};
-  for (const awaited = new Set(markers); awaited.size > 0; ) {
+  for (const awaited = new Set(markers); awaited.size > 0;) {
     const [, , channel, name] = (await subscriber.next()) as Buffer[];
     const [, db, event] = /@(\d+)__:(.*)/.exec(String(channel))!;
     const key = name!.toString('latin1');

@@ -117,7 +117,7 @@ export class Moving {
         one.on('error', () => {}).on('close', () => other.end());
       }
       near.pipe(far);
-      far.on('data', (bytes) => {
+      far.on('data', (bytes: Buffer) => {
         near.write(bytes.subarray(0, relay.bytesLeft));
         relay.bytesLeft -= bytes.length;
         if (relay.bytesLeft > 0) return;

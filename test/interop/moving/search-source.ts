@@ -46,7 +46,7 @@ export async function searchSource(moving: Moving, names = ['FT._CREATEIFNX', 'F
     parser.authenticated = true;
     near.on('error', () => {}).on('close', () => far.destroy());
     far.on('error', () => near.destroy()).pipe(near);
-    near.on('data', (bytes) => {
+    near.on('data', (bytes: Buffer) => {
       parser.feed(bytes);
       for (let args = parser.next(); args !== undefined; args = parser.next()) {
         const reply = JSON.stringify(replyTo(args));

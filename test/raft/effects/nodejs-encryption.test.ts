@@ -113,7 +113,7 @@ describe('EncryptedNetwork', () => {
     const tap = net.createServer((near) => {
       const far = net.connect({ host, port });
       for (const [from, to] of [[near, far] as const, [far, near] as const]) {
-        from.on('data', (chunk) => {
+        from.on('data', (chunk: Buffer) => {
           passed.push(chunk);
           to.write(chunk);
         });
@@ -137,7 +137,7 @@ describe('EncryptedNetwork', () => {
     const server = net.createServer((near) => {
       near.once('data', (first) => {
         far.write(first);
-        near.on('data', (chunk) => void (isOpen ? far.write(chunk) : held.push(chunk)));
+        near.on('data', (chunk: Buffer) => void (isOpen ? far.write(chunk) : held.push(chunk)));
       });
       far.pipe(near);
       near.on('error', () => {});
@@ -185,7 +185,7 @@ describe('EncryptedNetwork', () => {
     const far = net.connect({ host, port });
     let isWrong = false;
     const between = net.createServer((near) => {
-      near.on('data', (chunk) => {
+      near.on('data', (chunk: Buffer) => {
         if (isWrong) chunk[chunk.length - 1]! ^= 1;
         far.write(chunk);
       });

@@ -238,7 +238,7 @@ class RawPeer {
 
   constructor(port: number) {
     this.socket = net.connect({ host: '127.0.0.1', port });
-    this.socket.on('data', (chunk) => {
+    this.socket.on('data', (chunk: Buffer) => {
       this.received = Buffer.concat([this.received, chunk]);
     });
     this.socket.on('error', () => {});
@@ -720,7 +720,7 @@ describe('Bus', () => {
     const accepted: net.Socket[] = [];
     const fake = net.createServer((socket) => {
       accepted.push(socket.on('error', () => {}));
-      socket.once('data', (hello) => {
+      socket.once('data', (hello: Buffer) => {
         const own = encodeHello({
           identity: identityOf(idB),
           to: idA,

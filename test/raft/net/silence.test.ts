@@ -14,7 +14,7 @@ describe('Silence', () => {
 
   /** Checks in time for so long. */
   function pass(ms: number): void {
-    for (const end = nowMs + ms; nowMs < end; ) {
+    for (const end = nowMs + ms; nowMs < end;) {
       nowMs += periodMs;
       silence.check(nowMs);
     }

@@ -202,7 +202,7 @@ describe('wire', () => {
     for (let seed = 1; seed <= 50; seed += 1) {
       const random = seededRandom(seed);
       const chunks: Buffer[] = [];
-      for (let at = 0; at < stream.length; ) {
+      for (let at = 0; at < stream.length;) {
         const end = at + randomInteger(random, 1, 700);
         chunks.push(stream.subarray(at, end));
         at = end;

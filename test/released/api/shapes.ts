@@ -12,7 +12,7 @@ import {
   SignatureKind,
   SymbolFlags,
   type Type,
-} from 'typescript/unstable/sync';
+} from 'typescript/sync';
 
 const root = resolve(import.meta.dirname, '../../../..');
 const entryPoints = {
@@ -68,7 +68,7 @@ export function readExports(dist: string): Exports {
   fs.writeFileSync(project, JSON.stringify({ compilerOptions, files }));
   const api = new API({ cwd: directory });
   try {
-    const { checker, program } = api.updateSnapshot({ openProjects: [project] }).getProjects()[0]!;
+    const { checker, program } = api.createSnapshot({ openProjects: [project] }).getProjects()[0]!;
     const reader = new ShapeReader(checker);
     const exports: Exports = new Map();
     for (const [library, path] of entries) {

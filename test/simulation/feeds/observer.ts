@@ -43,7 +43,7 @@ export class FeedObserver {
 /** The entries at the end of the stream that have a higher `seq`. */
 export function readEvents(machine: SqliteStateMachine, afterSeq: number): FeedEvent[] {
   const events: FeedEvent[] = [];
-  for (let end = '+'; ; ) {
+  for (let end = '+'; ;) {
     const count = `${Math.min(events.length + 1, pageSize)}`;
     const page = read(machine, 'XREVRANGE', streamKey, end, '-', 'COUNT', count);
     assert(Array.isArray(page), `The stream cannot be read: ${page}`);

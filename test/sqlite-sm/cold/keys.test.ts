@@ -115,7 +115,7 @@ describe('Keys whose names have left memory', () => {
 
   it('are walked through without blocking reads', () => {
     const found: unknown[] = [];
-    for (let cursor = '0'; found.length === 0 || cursor !== '0'; ) {
+    for (let cursor = '0'; found.length === 0 || cursor !== '0';) {
       const [next, some] = read('SCAN', cursor, 'COUNT', '700').reply as [string, string[]];
       found.push(...some);
       cursor = next;

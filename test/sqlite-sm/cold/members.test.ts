@@ -116,7 +116,7 @@ describe('Elements that have left memory with their names', () => {
 
   it('are walked through without blocking reads, and stay cold', () => {
     const found: string[] = [];
-    for (let cursor = '0'; found.length === 0 || cursor !== '0'; ) {
+    for (let cursor = '0'; found.length === 0 || cursor !== '0';) {
       const [next, some] = read('SSCAN', 'set', cursor, 'COUNT', '300').reply as [string, string[]];
       found.push(...some);
       cursor = next;

@@ -143,7 +143,7 @@ describe('SCAN of many keys', () => {
     const fill = Array.from({ length: count }, (_, i) => ['SET', `new:${i}`, '']);
     harness.runBatch(fill);
     const seen = new Set(first);
-    for (let next = cursor; next !== '0'; ) {
+    for (let next = cursor; next !== '0';) {
       const [after, names] = harness.run('SCAN', next, 'COUNT', '1000') as [string, string[]];
       for (const name of names) {
         assert(!seen.has(name), name);

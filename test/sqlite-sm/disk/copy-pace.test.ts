@@ -27,7 +27,7 @@ class PaceUnderTest {
 
   /** Copies beside a load, asking every 5 ms. */
   run(milliseconds: number, appliedBytesPerMs: number): void {
-    for (const end = this.nowMs + milliseconds; this.nowMs < end; ) {
+    for (const end = this.nowMs + milliseconds; this.nowMs < end;) {
       this.nowMs += 5;
       this.appliedBytes += 5 * appliedBytesPerMs;
       this.copy();

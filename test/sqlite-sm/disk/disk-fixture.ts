@@ -338,7 +338,7 @@ export function packChange(row: ModelRow, before: ModelRow | undefined): Buffer 
 /** What `load` gives. Of a value that stayed in the file, the length. */
 export function unpackRows(slice: Buffer): StoredRow[] {
   const rows: StoredRow[] = [];
-  for (let offset = 0; offset < slice.length; ) {
+  for (let offset = 0; offset < slice.length;) {
     assert.equal(slice.readUInt8(offset), insertKind);
     const nameEnd = offset + rowHeadBytes + slice.readUInt32LE(offset + 4);
     const valueLength = slice.readUInt32LE(offset + 8);

@@ -7,7 +7,7 @@ import { crc32 } from 'node:zlib';
 import { FatalMachineError, type WrittenSnapshot } from '../../../sqlite-sm/index.js';
 import { markerPath } from '../../../sqlite-sm/storage/disk/marker.js';
 import type { OpenedDisk } from '../../../sqlite-sm/storage/disk/sqlite-disk.js';
-import { driverName, Sqlite } from '../../../sqlite-sm/storage/driver.js';
+import { Sqlite } from '../../../sqlite-sm/storage/driver.js';
 import { GatedFiles } from '../gated-files.js';
 import { makeDirectory, realFiles, removeDirectories, SeededRandom } from '../machine-fixture.js';
 import { ManualTimers, openDisk, StateModel } from './disk-fixture.js';
@@ -432,7 +432,7 @@ function assertAsBefore(test: SnapshotHarness): void {
 /** Another process is refused the database. */
 function assertLocked(directory: string): void {
   const script = `
-    const Database = require('${driverName(Number(process.versions.napi))}');
+    const Database = require('better-sqlite3');
     try {
       new Database(process.argv[1], { timeout: 0 }).prepare('SELECT * FROM meta').get();
       console.log('opened');

@@ -148,7 +148,7 @@ function passagesOf(definition: IndexDefinition, document: Document): Passage[] 
     if (field.type !== 'TEXT' || field.isUnindexed) return [];
     return valuesOf(field, document).map((value) => {
       const words = [];
-      for (cutter.reset(value); cutter.next(); ) {
+      for (cutter.reset(value); cutter.next();) {
         const { word } = cutter;
         if (word === '' || stopWordsOf(definition).has(word)) continue;
         words.push({ word, stem: field.isUnstemmed ? undefined : stemOf(word, language) });

@@ -17,7 +17,7 @@ import { definitionOf } from './query-fixture.js';
 function steps(text: string): string[] {
   const words = new Words();
   const found: string[] = [];
-  for (words.reset(bytesOfText(text)); words.next(); ) found.push(textOfBytes(words.word));
+  for (words.reset(bytesOfText(text)); words.next();) found.push(textOfBytes(words.word));
   return found;
 }
 

@@ -100,7 +100,7 @@ describe('Large vector sets', () => {
       let reply: Reply | undefined;
       recordLimits.steps = 400_000;
       try {
-        for (const read = begin(); reply === undefined; ) reply = slice(read);
+        for (const read = begin(); reply === undefined;) reply = slice(read);
       } finally {
         recordLimits.steps = steps;
       }

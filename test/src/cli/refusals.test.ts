@@ -35,12 +35,12 @@ describe('A command that cannot be carried out', () => {
 
   it('says in one line that Node.js is too old', () => {
     assert.equal(
-      helpAfter("Object.defineProperty(process.versions, 'node', { value: '20.18.3' })"),
-      'holt: Node.js 20.18.3 is not supported: use 22.14 or newer, or 20.19\n',
+      helpAfter("Object.defineProperty(process.versions, 'node', { value: '24.19.0' })"),
+      'holt: Node.js 24.19.0 is not supported: use 26 or newer\n',
     );
   });
 
-  it('says in one line that SQLite is not installed for this Node.js', () => {
+  it('says in one line that SQLite is not installed', () => {
     const hidingSqlite = `
       const { prototype } = require('node:module');
       const load = prototype.require;

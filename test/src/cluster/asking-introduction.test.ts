@@ -47,7 +47,7 @@ describe('Asking for an introduction', () => {
     const server = net.createServer((socket) => {
       const parser = new RequestParser();
       let isLoggedIn = false;
-      socket.on('data', (chunk) => {
+      socket.on('data', (chunk: Buffer) => {
         parser.feed(chunk);
         const [name, , nonce] = parser.next()!.map(String);
         heard.push(name!);

@@ -103,7 +103,7 @@ describe('The permissions of scripts in an entry', () => {
     const found: string[] = [];
     let copies = 0;
     for (const entry of log.entries) {
-      for (let offset = 0; offset < entry.length; ) {
+      for (let offset = 0; offset < entry.length;) {
         const record = decodeRecord(entry, offset);
         const command = record.kind === numberedKind ? record.record : record;
         assert('args' in command);

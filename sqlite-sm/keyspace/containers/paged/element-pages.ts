@@ -116,7 +116,7 @@ export class ElementPages {
   /** For a fetch of these cold elements, which then stay in memory like changed ones. */
   *scattered(numbers: readonly number[]): Generator<ColdData> {
     const sorted = Float64Array.from(numbers).sort();
-    for (let at = 0; at < sorted.length; ) {
+    for (let at = 0; at < sorted.length;) {
       const from = sorted[at++]!;
       if (this.#pageWith(from) !== undefined) continue;
       let to = from + 1;

@@ -246,7 +246,7 @@ export class PagedElements implements Large {
   #walk(from: number, to: number, onElement: (each: Element) => boolean, ahead: () => number) {
     const parts: Numbered[] = [...this.#hot, this.#cold];
     const nextNumbers = parts.map((part) => numberFrom(part, from));
-    for (let goesOn = true; goesOn; ) {
+    for (let goesOn = true; goesOn;) {
       const first = Math.min(...nextNumbers);
       if (first >= to) return;
       const at = nextNumbers.indexOf(first);
@@ -280,7 +280,7 @@ export class PagedElements implements Large {
     const first = Math.min(...parts.map((part) => numberFrom(part, -Infinity)));
     // Only the numbers that no element has can make it higher than this.
     let low = first + rank;
-    for (let high = this.lastNumber - (this.count - 1 - rank); low < high; ) {
+    for (let high = this.lastNumber - (this.count - 1 - rank); low < high;) {
       const middle = Math.floor((low + high) / 2);
       if (this.countBelow(middle + 1) <= rank) low = middle + 1;
       else high = middle;

@@ -139,7 +139,7 @@ class Selection {
     const text = this.#text;
     const isObject = text.byteAt(parent.start) === c.openBrace;
     const depth = parent.depth + 1;
-    for (let from = text.firstChild(parent.start); from >= 0; ) {
+    for (let from = text.firstChild(parent.start); from >= 0;) {
       const start = isObject ? text.endOfName(from) : from;
       const end = text.endOf(start);
       if (condition === undefined || (yield* this.#holds(condition, { from, start, depth }))) {
@@ -156,7 +156,7 @@ class Selection {
     const first = slice.start < 0 ? Math.max(0, count + slice.start) : slice.start;
     const end = slice.end < 0 ? Math.max(0, count + slice.end) : slice.end;
     let from = first < end ? text.elementAt(array.start, first) : -1;
-    for (let index = first; from >= 0; ) {
+    for (let index = first; from >= 0;) {
       const to = text.endOf(from);
       if ((index - first) % slice.step === 0) found.push(this.#match(from, from, array.depth + 1));
       if (text.isPauseDue()) yield;

@@ -27,7 +27,7 @@ export function cut(text: Buffer): Buffer[] {
     start = at;
   };
   let runEnd = 0;
-  for (let at = 0; at < length; ) {
+  for (let at = 0; at < length;) {
     const run = at < runEnd ? undefined : runAt(text, at);
     runEnd = run?.end ?? runEnd;
     const isRun =

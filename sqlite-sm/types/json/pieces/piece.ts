@@ -159,7 +159,7 @@ function summarized(text: Buffer): Piece {
   const { length } = text;
   const hashes: number[] = [];
   let [depth, depthMin, commaCount] = [0, 0, 0];
-  for (let at = 0; at < length; ) {
+  for (let at = 0; at < length;) {
     const byte = text[at]!;
     if (byte === c.quote) {
       const start = at;

@@ -40,7 +40,7 @@ export class Sequence {
   indexAt(position: number): number {
     const { ends } = this;
     let low = 0;
-    for (let high = ends.length - 1; low < high; ) {
+    for (let high = ends.length - 1; low < high;) {
       const middle = (low + high) >>> 1;
       if (ends[middle]! <= position) low = middle + 1;
       else high = middle;

@@ -38,7 +38,7 @@ const inClass: Rules = [['classEnd', /\]/y], ...atClassStart];
 export function tokensOf(source: string): Token[] {
   const tokens: Token[] = [];
   let rules = outsideClass;
-  for (let at = 0; at < source.length; ) {
+  for (let at = 0; at < source.length;) {
     const token = tokenAt(source, at, rules);
     tokens.push(token);
     at += token.text.length;

@@ -73,7 +73,7 @@ function wordAt(args: readonly Buffer[], at: number): Operation['word'] | 'overf
 function parseOperations(args: readonly Buffer[]): readonly Operation[] | ErrorReply {
   const operations: Operation[] = [];
   let overflow: Operation['overflow'] = 'wrap';
-  for (let at = 2; at < args.length; ) {
+  for (let at = 2; at < args.length;) {
     const word = wordAt(args, at);
     if (word === undefined) return errors.syntax;
     const first = args[at + 1] as Buffer;
@@ -195,7 +195,7 @@ function bitfield(mayWrite: boolean): DataCommand['run'] {
 
 /** It only reads when it has nothing but GET. */
 function fieldKeyFlags(args: readonly Buffer[]): readonly KeySpecFlag[] {
-  for (let at = 2; at < args.length; ) {
+  for (let at = 2; at < args.length;) {
     const word = wordAt(args, at);
     if (word !== 'get' && word !== 'overflow') return ['RW', 'access', 'update'];
     at += word === 'get' ? 3 : 2;

@@ -161,7 +161,7 @@ function* findAmongNearest(
   budget: Budget,
 ): Work {
   const { view, wanted } = nearest;
-  for (let count = wanted.count; ; ) {
+  for (let count = wanted.count; ;) {
     count = Math.min(4 * count, testedMax);
     const unfiltered = new Nearest(view, { ...wanted, count, filter: undefined }, budget);
     yield* find(unfiltered);

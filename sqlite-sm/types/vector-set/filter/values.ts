@@ -65,7 +65,7 @@ class Numbers {
     const sorted = this.#sorted;
     if (Number.isNaN(number)) return Number.isNaN(sorted.at(-1));
     let low = 0;
-    for (let high = sorted.length; low < high; ) {
+    for (let high = sorted.length; low < high;) {
       const middle = (low + high) >>> 1;
       if (sorted[middle]! < number) low = middle + 1;
       else high = middle;

@@ -227,7 +227,7 @@ export class Replication {
 
   async #watchSource(): Promise<void> {
     const { source, writer, report } = this.#options;
-    for (let isConnected = true; ; ) {
+    for (let isConnected = true; ;) {
       await this.#pause(1000);
       isConnected ||= await this.#reconnect();
       if (!isConnected) continue;

@@ -56,7 +56,7 @@ export interface Member {
 /** The members of the object with which `json` begins. If that is cut off, so is the last one. */
 export function* scanMembers(json: string): Generator<Member, void, void> {
   const scanner = new ValueScanner();
-  for (let at = skipSeparators(json, json.indexOf('{') + 1); json[at] === '"'; ) {
+  for (let at = skipSeparators(json, json.indexOf('{') + 1); json[at] === '"';) {
     const nameEnd = scanner.scan(json, at);
     if (nameEnd < 0) return;
     const start = skipSeparators(json, nameEnd);

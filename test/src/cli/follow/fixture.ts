@@ -152,7 +152,7 @@ export async function applyStream(
   spool: MemorySpool,
   given: Partial<Scope & StaleRules> = {},
 ): Promise<void> {
-  for (const reader = readerOf(spool, given, writer.position.shards[0]); reader.hasMore; ) {
+  for (const reader = readerOf(spool, given, writer.position.shards[0]); reader.hasMore;) {
     const { transactions, positionAfter } = reader.read();
     if (transactions.length === 0) continue;
     await writer.write(transactions, (at) => ({ ...writer.position, shards: [positionAfter(at)] }));

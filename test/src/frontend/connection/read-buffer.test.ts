@@ -28,7 +28,7 @@ describe('Accepted sockets that are read through one buffer', () => {
     const received = await Promise.all(
       pairs.map(async ({ client, socket }, at) => {
         const chunks: Buffer[] = [];
-        socket.on('data', (chunk) => chunks.push(chunk));
+        socket.on('data', (chunk: Buffer) => chunks.push(chunk));
         client.end(texts[at]!);
         await once(socket, 'end');
         socket.end();
@@ -42,7 +42,7 @@ describe('Accepted sockets that are read through one buffer', () => {
     const { client, socket } = await connect();
     const sent = Array.from({ length: 40 }, (_, at) => Buffer.alloc(4000 + 333 * at, at));
     const chunks: Buffer[] = [];
-    socket.on('data', (chunk) => chunks.push(chunk));
+    socket.on('data', (chunk: Buffer) => chunks.push(chunk));
     for (const bytes of sent) {
       client.write(bytes);
       await once(socket, 'data');

@@ -24,7 +24,7 @@ describe('TLS handshakes', () => {
   it('leave each turn to others after a millisecond, however many clients come', async () => {
     const accepted: { readonly socket: net.Socket; readonly first: Buffer }[] = [];
     const server = net.createServer((socket) => {
-      socket.once('data', (first) => {
+      socket.once('data', (first: Buffer) => {
         socket.pause();
         accepted.push({ socket, first });
       });

@@ -55,7 +55,7 @@ class Stuck {
     const { journal } = openStorage(this.#common, this.#born);
     const snapshots = SnapshotStore.open({ ...this.#common, directory: `${directory}/snapshots` });
     const { files } = this;
-    const pause = () => new Promise<void>(setImmediate);
+    const pause = () => new Promise<void>((resolve) => setImmediate(resolve));
     const freeBytes = () => files.freeBytes();
     return { directory, files, journal, snapshots, minFreeBytes: 80 * KiB, freeBytes, pause };
   }

@@ -5,7 +5,7 @@ describe('restoreProgress', () => {
   function reports(totalBytes: number, sliceBytes: number): number[] {
     const percents: number[] = [];
     const onProgress = restoreProgress(({ percent }) => percents.push(percent));
-    for (let copied = 0; copied < totalBytes; ) {
+    for (let copied = 0; copied < totalBytes;) {
       copied = Math.min(copied + sliceBytes, totalBytes);
       onProgress(copied, totalBytes);
     }

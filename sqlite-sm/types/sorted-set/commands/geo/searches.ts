@@ -138,7 +138,7 @@ function parseSearch(
       Object.assign(search, { center, ...circle });
     }
   }
-  for (let at = start; at < args.length; ) {
+  for (let at = start; at < args.length;) {
     const isPolygon = form.center === 'option' && isWord(args[at]!, 'bypolygon');
     const taken =
       isPolygon && keyspace.features.redis88Commands

@@ -25,7 +25,7 @@ export function Commands({ isShown }: { isShown: boolean }) {
   const [lines, setLines] = useState<readonly Line[]>([]);
   const [isBusy, setBusy] = useState(false);
   const earlier = useRef<string[]>([]);
-  const connection = useRef<Connection>();
+  const connection = useRef<Connection | undefined>(undefined);
   const database = useRef(currentDatabase());
   const log = useRef<HTMLDivElement>(null);
   const stop = () => connection.current?.close();

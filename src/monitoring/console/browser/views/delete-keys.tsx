@@ -77,7 +77,7 @@ export function DeleteKeys({ pattern, filter, onClose }: Props) {
 async function collect(connection: Connection, filter: Command, report: (count: number) => void) {
   const keys = new Set<Bytes>();
   let cursor: string | undefined = '0';
-  for (let bytes = 0; cursor !== undefined && bytes < nameBytesMax; ) {
+  for (let bytes = 0; cursor !== undefined && bytes < nameBytesMax;) {
     const page = await scanKeys(connection, cursor, filter, keysPerStep);
     for (const key of page.keys) {
       keys.add(key);
@@ -90,7 +90,7 @@ async function collect(connection: Connection, filter: Command, report: (count: 
 }
 
 async function unlink(connection: Connection, keys: Bytes[], report: (count: number) => void) {
-  for (let at = 0; at < keys.length; ) {
+  for (let at = 0; at < keys.length;) {
     // A command for each key: one with keys of several groups would need a two-phase commit.
     const commands: Command[] = [];
     const end = Math.min(keys.length, at + 5 * keysPerRequest);

@@ -119,7 +119,7 @@ function Tiles({ shares, rank, aspect }: { shares: Share[]; rank: number; aspect
         class="tile"
         tabIndex={-1}
         title={`${name} ${bytesText(bytes)}`}
-        href={prefix && linkWith({ prefix })}
+        {...(prefix ? { href: linkWith({ prefix }) } : {})}
         style={{ flexBasis: `${100 * (1 - rest)}%`, '--hue': `${215 + 67 * rank}` }}
       >
         <span>
