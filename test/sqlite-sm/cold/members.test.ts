@@ -150,7 +150,9 @@ describe('Elements that have left memory with their names', () => {
     cold.step();
     cold.run('HSET', 'hash', 'field', newer);
     evict();
-    advance();
+    // No time passes, or the field would leave memory again, and be read anew.
+    cold.deliver();
+    machine.cold.fetches.goOn();
     const script = `return string.byte(redis.call('HGET', KEYS[1], 'field'))`;
     assert.equal(cold.run('EVAL', script, '1', 'hash'), newer[0]);
   });
