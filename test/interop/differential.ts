@@ -5,6 +5,9 @@
 // entry and half through `read`. Both replies are compared as bytes, of RESP2 or RESP3, with two
 // exceptions that follow from what is compared: times (TTL, PTTL, EXPIRETIME, PEXPIRETIME) may
 // differ by what passed between the two, and what comes in no defined order may come in any.
+//
+// With HOLT_COLD=1, keys and members leave memory before every other command, and their
+// fingerprints have four bits.
 
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
@@ -15,6 +18,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import RedisParser from 'redis-parser';
 import { encodeReply, type Reply } from '../../resp/index.js';
 import { findCommand, firstSingleShardDatabase, needsNewerStamp } from '../../sqlite-sm/index.js';
+import { packing } from '../../sqlite-sm/keyspace/containers/packed-elements.js';
+import { wholeLimits } from '../../sqlite-sm/memory/large-values.js';
 import {
   encodeBatch,
   MachineHarness,
@@ -24,6 +29,7 @@ import {
   toBuffer,
   writeKind,
 } from '../sqlite-sm/machine-fixture.js';
+import { pageOut, withMemory } from '../sqlite-sm/restless-machine.js';
 import { type OracleName, programOf } from './redis-oracle.js';
 
 /** The two sides run a command within this time of each other, also on a busy machine. */
@@ -52,7 +58,13 @@ const unordered: Record<string, number> = {
   zscan: 2,
 };
 
+const isCold = process.env.HOLT_COLD === '1';
+const usualWholeCount = wholeLimits.count;
+
 export class Differential {
+  #limited: ReturnType<typeof withMemory> | undefined;
+  #beginCount = 0;
+  #comparedCount = 0;
   #oracle: Oracle | undefined;
   #harness: MachineHarness | undefined;
 
@@ -79,7 +91,15 @@ export class Differential {
 
   /** Both sides are empty then. */
   async begin(): Promise<void> {
-    this.#harness = new MachineHarness();
+    this.#limited = isCold ? withMemory(1) : undefined;
+    this.#comparedCount = 0;
+    // Collections leave memory as a whole in one test, and member by member in the next.
+    if (isCold && this.#beginCount++ % 2 === 0) {
+      wholeLimits.count = 0;
+      packing.includesPageable = false;
+    }
+    const coldKeys = { fingerprintBits: 4, keptBytes: 0 };
+    this.#harness = new MachineHarness(isCold ? { ...this.#limited, coldKeys } : {});
     this.#harness.raiseVersion();
     await this.oracle.speak(2);
     await this.oracle.ask(['FLUSHALL']);
@@ -88,6 +108,11 @@ export class Differential {
   end(): void {
     this.harness.machine.close();
     removeDirectories();
+    wholeLimits.count = usualWholeCount;
+    packing.includesPageable = true;
+    const reads = this.#limited?.memory.cold.reads ?? Infinity;
+    const isMostlyCold = this.#comparedCount < 1000 || reads > this.#comparedCount / 20;
+    assert(isMostlyCold, `${this.#comparedCount} commands have made only ${reads} cold reads`);
   }
 
   /** Through an entry, or past the log where the command allows it. */
@@ -113,6 +138,7 @@ export class Differential {
   }
 
   async compare(args: readonly string[], isPastLog: boolean, what: string): Promise<void> {
+    if (isCold && this.#comparedCount++ % 2 === 0) await pageOut(this.harness.machine);
     await this.#compareReply(args, this.askMachine(args, isPastLog), what);
   }
 
