@@ -5,6 +5,7 @@
 // loaded.
 
 import type { Buffer } from 'node:buffer';
+import type { ErrorReply } from '../../resp/internal.js';
 import { type ColdData, ColdSet } from '../base/cold-data.js';
 import { decodeRecord, numberedKind, transactionKind } from '../base/command-codec.js';
 import { plainArguments } from '../base/lazy-arguments.js';
@@ -16,6 +17,7 @@ import { readHold, readRelease } from '../keyspace/group-state/two-phase-records
 import type { Keyspace } from '../keyspace/keyspace.js';
 import type { Keys } from '../memory/keys.js';
 import { collectionDefinitionOf } from '../types/registry.js';
+import { refusalOfColdReads } from './cold-limit.js';
 import { coldKeysOf } from './key-forecast.js';
 
 /** These replace the values of their keys, or use only their heads. */
@@ -37,6 +39,11 @@ export class ColdForecast {
   get hasColdKeys(): boolean {
     const { all } = this.#keyspace().databases;
     return all.some(({ paging, large }) => paging.cold.count > 0 || large.pagedCount > 0);
+  }
+
+  /** As in cold-limit.ts. The number of the arguments must fit the command. */
+  refusalOf(command: Command, db: number, args: readonly Buffer[]): ErrorReply | undefined {
+    return refusalOfColdReads(this.#keyspace(), command, db, args);
   }
 
   ofCommand(db: number, args: readonly Buffer[]): readonly ColdData[] {

@@ -33,6 +33,7 @@ import {
 import { LockedSlotError, lockedSlot } from '../keyspace/group-state/two-phase-state.js';
 import { BeyondMemoryError } from '../storage/cold-reader.js';
 import { isFatal, isLocalFailure } from '../storage/error-kinds.js';
+import { refusalOfColdReads } from './cold-limit.js';
 import type { LiveState } from './live-state.js';
 
 /** Returned by `read` when the applied stamp must first catch up with the reader's clock. */
@@ -96,6 +97,8 @@ export class StateReader {
       this.#options.finishEntry();
       this.#options.risks?.onCommand(this.#state.keyspace, { command, db, args }, nowMs);
     }
+    const refusal = refusalOfColdReads(this.#state.keyspace, command, db, args);
+    if (refusal !== undefined) return refusal;
     const sliced = command.begin?.(args);
     if (sliced === undefined)
       return this.#runRead(db, nowMs, command, args, isNoTouch, permissions);

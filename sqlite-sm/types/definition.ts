@@ -81,6 +81,11 @@ export interface CollectionDefinition<Value extends Collection = Collection>
   isDumpExact?(value: Value): boolean;
   /** The cold parts of a value that a command is likely to read. `args` are not validated yet. */
   coldData?(value: Value, args: readonly Buffer[], key: Buffer): Iterable<ColdData>;
+  /**
+   * Roughly how many scattered reads a command needs for a value with `Large.isPaged`. `args` are
+   * not validated yet.
+   */
+  coldReads?(value: Value, args: readonly Buffer[], key: Buffer): number;
   /** Replaces the key at a Redis replica by this value, without an expiry. */
   replicate(log: EffectWriter, key: NamedKey, value: Value): void;
 }

@@ -9,7 +9,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { TermReport } from '../../raft/internal.js';
 import type { ErrorReply } from '../../resp/internal.js';
-import type { MachineFeeds } from '../../sqlite-sm/internal.js';
+import type { MachineFeeds, SqliteStateMachine } from '../../sqlite-sm/internal.js';
 import {
   type Command,
   changesData,
@@ -54,6 +54,7 @@ export interface AdmissionOptions {
   /** Clients that wait for elements, whose commands follow the writes that may serve them. */
   readonly waiters?: Pick<KeyWaiters, 'isEmpty' | 'serveBehind'>;
   readonly feeds?: Pick<MachineFeeds, 'mayRefuse' | 'refusalOf'>;
+  readonly cold?: Pick<SqliteStateMachine['coldForecast'], 'refusalOf'>;
 }
 
 export class Admission implements LocalReplica {
@@ -65,8 +66,10 @@ export class Admission implements LocalReplica {
   readonly #permissions: SharedPermissions;
   readonly #waiters: AdmissionOptions['waiters'];
   readonly #feeds: AdmissionOptions['feeds'];
+  readonly #cold: AdmissionOptions['cold'];
 
-  constructor({ log, versions, capacity, waiters, feeds }: AdmissionOptions) {
+  constructor({ log, versions, capacity, waiters, feeds, cold }: AdmissionOptions) {
+    this.#cold = cold;
     this.#feeds = feeds;
     this.#waiters = waiters;
     this.#log = log;
@@ -115,7 +118,9 @@ export class Admission implements LocalReplica {
 
   refusalOf(command: Command, db: number, args: readonly Buffer[]): ErrorReply | undefined {
     if (command.isScript) this.#pricePatterns(command, args);
-    if (!command.isWrite) return undefined;
+    // A read is logged too, if it is pipelined behind a write.
+    const ofCold = this.#cold?.refusalOf(command, db, args);
+    if (ofCold !== undefined || !command.isWrite) return ofCold;
     return this.#capacity.refusalOf(command, db, args) ?? this.#feeds?.refusalOf(command, db, args);
   }
 

@@ -163,6 +163,7 @@ export class ReplicaGate {
       log: node,
       waiters: this.keys,
       feeds: machine.feeds,
+      cold: machine.coldForecast,
     });
     this.links = new LinkPort({
       ...options,

@@ -101,6 +101,12 @@ describe('Large collections beyond memory', function () {
     await cluster.converged();
   });
 
+  it('are refused to a command that needs too many of them, before it is logged', async () => {
+    await untilCold();
+    assert.match(String(await client.call('SPOP', set, count)), /OOM .* in parts/);
+    assert.equal(await client.call('SCARD', set), count);
+  });
+
   it('move to another group while they change [slow]', async () => {
     const source = await cluster.leaderOf(1);
     await eventually('the move is recorded', async () =>

@@ -3,7 +3,7 @@
 import { Buffer } from 'node:buffer';
 import { featureVersions } from '../../base/versions.js';
 import type { CollectionDefinition } from '../definition.js';
-import { coldMembers } from '../shared/cold-members.js';
+import { coldMembers, memberReads } from '../shared/cold-members.js';
 import { unorderedParts } from '../shared/compared-parts.js';
 import { Digest, sha1 } from '../shared/digest.js';
 import { pagesOf, type Rebuild, rebuildByAdding } from '../shared/rebuild.js';
@@ -46,6 +46,7 @@ export const hashDefinition: CollectionDefinition<Hash> = {
     return true;
   },
   coldData: coldMembers,
+  coldReads: memberReads,
   verbatimWrites: 'hmset hset',
   effectRules: hashEffectRules,
   replicate: replicateHash,

@@ -2,7 +2,7 @@
 
 import { featureVersions } from '../../base/versions.js';
 import type { CollectionDefinition } from '../definition.js';
-import { coldMembers } from '../shared/cold-members.js';
+import { coldMembers, memberReads } from '../shared/cold-members.js';
 import { unorderedParts } from '../shared/compared-parts.js';
 import { elementsOf, restore, rewrite } from '../shared/effects.js';
 import { rebuildByAdding } from '../shared/rebuild.js';
@@ -29,6 +29,7 @@ export const setDefinition: CollectionDefinition<PlainSet> = {
     return true;
   },
   coldData: coldMembers,
+  coldReads: memberReads,
   verbatimWrites: 'sadd smove srem',
   effectRules: { spop: rewrite(({ reply }, key) => ['SREM', key, ...elementsOf(reply)]) },
   replicate: (log, key, set) => restore(log, key, (writer) => dumpSet(writer, set)),

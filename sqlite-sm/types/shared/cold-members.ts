@@ -4,13 +4,47 @@
 
 import type { Buffer } from 'node:buffer';
 import type { ColdData } from '../../base/cold-data.js';
+import { parseInteger } from '../../base/integers.js';
 import type { Collection } from '../../keyspace/containers/collection-type.js';
 import { PagedElements } from '../../keyspace/containers/paged/paged-elements.js';
 
-/** These walk through all elements of their first key. */
-const walkingFirst = new Set(['hgetall', 'hkeys', 'hvals', 'smembers', 'sdiff']);
-/** And these through all of the keys that follow their destination. */
-const walkingOthers = new Set(['sunionstore', 'zunionstore']);
+/** These walk through all elements of the key at this position, or of all keys from there on. */
+const walkingOne = positions({ 'hgetall hkeys hvals smembers sdiff sort sort_ro': 1 });
+const walkingAll = positions({ sunion: 1, 'sunionstore zunion': 2, zunionstore: 3 });
+/** So many elements, or so many bytes, are read in order in the time of one scattered read. */
+const inOneRead = { count: 16, bytes: 8192 };
+/** Nothing can be fetched for random members, so their reads do not overlap. */
+const randomWeight = 16;
+
+function positions(byNames: Record<string, number>): Map<string, number> {
+  return new Map(
+    Object.entries(byNames).flatMap(([names, at]) => names.split(' ').map((name) => [name, at])),
+  );
+}
+
+function isWalked(command: string, args: readonly Buffer[], key: Buffer): boolean {
+  const at = walkingOne.get(command);
+  if (at !== undefined) return args[at]?.equals(key) === true;
+  return args.slice(walkingAll.get(command) ?? args.length).some((arg) => arg.equals(key));
+}
+
+/** As `CollectionDefinition.coldReads`. */
+export function memberReads(value: Collection, args: readonly Buffer[], key: Buffer): number {
+  const { large } = value.data;
+  if (!(large instanceof PagedElements)) return 0;
+  const name = commandNameOf(args);
+  if (isWalked(name, args, key)) {
+    return Math.max(large.coldCount / inOneRead.count, large.coldBytes / inOneRead.bytes);
+  }
+  if (!/^(spop|[sz]randmember|hrandfield)$/.test(name)) return 0;
+  const count = Math.abs(Number((args[2] && parseInteger(args[2])) ?? 1));
+  return randomWeight * coldAmong(large, count);
+}
+
+/** How many of so many elements are likely to be cold. */
+export function coldAmong({ coldCount, count }: PagedElements, chosenCount: number): number {
+  return (coldCount * Math.min(chosenCount, count)) / count;
+}
 
 /** As `CollectionDefinition.coldData`. */
 export function* coldMembers(
@@ -20,8 +54,7 @@ export function* coldMembers(
 ): Generator<ColdData> {
   if (!(large instanceof PagedElements)) return;
   const name = commandNameOf(args);
-  const isFirst = args[1]?.equals(key) === true;
-  const isWalk = (isFirst ? walkingFirst : walkingOthers).has(name);
+  const isWalk = isWalked(name, args, key);
   yield* isWalk ? large.pages.adjacent(-Infinity, Infinity) : large.coldDataOf(namesIn(name, args));
 }
 

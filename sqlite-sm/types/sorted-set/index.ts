@@ -10,7 +10,7 @@ import { Digest } from '../shared/digest.js';
 import { restore } from '../shared/effects.js';
 import { rebuildByAdding } from '../shared/rebuild.js';
 import { sortedSetChanges } from './commands/changes.js';
-import { coldRanks } from './commands/cold-ranks.js';
+import { coldRanks, rankReads } from './commands/cold-ranks.js';
 import { sortedSetCombinations } from './commands/combinations.js';
 import { geoPoints } from './commands/geo/points.js';
 import { geoSearches } from './commands/geo/searches.js';
@@ -53,6 +53,7 @@ export const sortedSetDefinition: CollectionDefinition<SortedSet> = {
     return true;
   },
   coldData: coldRanks,
+  coldReads: rankReads,
   verbatimWrites: 'zpopmax zpopmin zrem zremrangebyrank',
   effectRules: sortedSetEffectRules,
   replicate: (log, key, set) => restore(log, key, (writer) => dumpSortedSet(writer, set)),

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
+import { findCommand } from '../../../sqlite-sm/index.js';
+import { coldLimits } from '../../../sqlite-sm/machine/cold-limit.js';
 import { Database } from '../../../sqlite-sm/storage/database.js';
 import { verifyColdRanges } from '../../../sqlite-sm/storage/disk/cold-range-table.js';
 import { Sqlite } from '../../../sqlite-sm/storage/driver.js';
@@ -125,6 +127,33 @@ describe('Elements that have left memory with their names', () => {
     assert.equal((read('HKEYS', 'hash').reply as string[]).length, count);
     assert.equal(cold.blockingReads, 0);
     assert.equal(read('SISMEMBER', 'set', nameOf(0)).fetches, 1);
+  });
+
+  it('are refused to a command that needs too many of them', () => {
+    const usual = coldLimits.reads;
+    coldLimits.reads = 300;
+    const isRefused = (text: string): boolean => {
+      const args = text.split(' ').map(toBuffer);
+      return cold.machine.coldForecast.refusalOf(findCommand(args[0]!)!, 0, args) !== undefined;
+    };
+    try {
+      const refused = `HGETALL hash, SMEMBERS set, SORT set ALPHA STORE to, SUNIONSTORE to a set,
+        ZUNIONSTORE to 1 zset, SORT zset, ZRANGE zset 0 -1, ZRANGESTORE to zset 0 400,
+        ZRANGEBYSCORE zset 0 400, ZPOPMIN zset 400, ZMPOP 1 zset MAX COUNT 400, SPOP set 30`;
+      const taken = `HLEN hash, SUNIONSTORE set a, ZUNIONSTORE zset 1 a, ZRANGE zset 0 200,
+        SORT zset BY nosort LIMIT 0 9, SORT a STORE zset, ZPOPMAX zset 200, SPOP set, DEL hash,
+        ZREMRANGEBYRANK zset 0 -1, ZRANGEBYSCORE zset -inf +inf LIMIT 0 9, ZRANGE zset a b,
+        ZMPOP x y z, ZUNIONSTORE to 9 a, SPOP set x`;
+      assert.deepEqual(
+        refused.split(/,\s+/).filter((text) => !isRefused(text)),
+        [],
+      );
+      assert.deepEqual(taken.split(/,\s+/).filter(isRefused), []);
+      assert.match(String(read('HVALS', 'hash').reply), /^-OOM .* in parts/);
+      assert.equal((cold.run('HVALS', 'hash') as string[]).length, count);
+    } finally {
+      coldLimits.reads = usual;
+    }
   });
 
   it('are fetched when they expire', () => {

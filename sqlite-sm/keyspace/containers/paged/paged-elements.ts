@@ -134,6 +134,10 @@ export class PagedElements implements Large {
     return this.#young.count + oldCount + this.#kept.count + this.#cold.count;
   }
 
+  get coldCount(): number {
+    return this.#cold.count;
+  }
+
   get usedBytes(): number {
     return this.pageableBytes + this.leavableBytes + this.#kept.usedBytes + this.#cold.usedBytes;
   }

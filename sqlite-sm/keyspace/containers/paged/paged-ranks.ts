@@ -119,7 +119,7 @@ export class PagedRanks {
         : Math.min(end, near + windowRanks);
       const others = isBackwards
         ? () => this.#coldNumbersOf(Math.max(first, near - followingMax), near)
-        : () => this.#coldNumbersOf(near, Math.min(end, near + followingMax));
+        : () => this.#coldNumbersOf(near, end);
       const cuts = [last ?? this.#cutAt(near, others), this.#cutAt(far, others)] as const;
       last = cuts[1];
       const range = isBackwards ? this.#rangeOf(cuts[1], cuts[0]) : this.#rangeOf(...cuts);
@@ -146,9 +146,9 @@ export class PagedRanks {
     return byteLength;
   }
 
-  /** What `walk` would read for the first of these ranks. It reads nothing itself. */
+  /** What `walk` would read first for these ranks. It reads nothing itself. */
   coldData(first: number, end: number): Iterable<ColdData> {
-    return this.#pages.scattered(this.#coldNumbersOf(first, Math.min(end, first + followingMax)));
+    return this.#pages.scattered(this.#coldNumbersOf(first, end));
   }
 
   #rangeOf(from: Cut, to: Cut): RankRange {
@@ -221,11 +221,12 @@ export class PagedRanks {
     return hot + byRank.countBefore(detail, place);
   }
 
-  /** Of the cold elements whose tie groups reach into these ranks of the whole. */
+  /** Of the first cold elements whose tie groups reach into these ranks of the whole. */
   #coldNumbersOf(first: number, end: number): number[] {
     if (first >= end) return [];
     const coldEnd = this.#searchCold(end, (rank) => this.#rankOfGroup(rank, 'start') < end);
-    return this.#numbersOfCold(this.#coldRankOfGroupEndingBehind(first), coldEnd);
+    const coldFirst = this.#coldRankOfGroupEndingBehind(first);
+    return this.#numbersOfCold(coldFirst, Math.min(coldEnd, coldFirst + followingMax));
   }
 
   #numbersOfCold(first: number, end: number): number[] {

@@ -5,7 +5,7 @@ import type { ColdData } from '../../../base/cold-data.js';
 import { parseInteger } from '../../../base/integers.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
 import { PagedElements } from '../../../keyspace/containers/paged/paged-elements.js';
-import { coldMembers, commandNameOf } from '../../shared/cold-members.js';
+import { coldAmong, coldMembers, commandNameOf, memberReads } from '../../shared/cold-members.js';
 import type { SortedSet } from '../sorted-set.js';
 import { predictRanks } from './ranges.js';
 
@@ -15,40 +15,63 @@ const popMargin = { near: 16, far: 256 };
 /** The ends that were predicted since the last command. Later pops would predict the same. */
 const predicted = new WeakMap<PagedElements, { command: number; ends: Set<string> }>();
 
+interface Pop {
+  readonly end: string;
+  readonly count: number;
+}
+
 /** As `CollectionDefinition.coldData`. */
 export function* coldRanks(set: SortedSet, args: readonly Buffer[], key: Buffer) {
   const { large } = set.data;
   if (!(large instanceof PagedElements)) return;
-  yield* coldMembers(set, args, key);
   const name = commandNameOf(args);
-  if (/^b?zpopm(in|ax)$/.test(name)) {
-    const count = name.startsWith('b') ? undefined : args[2];
-    yield* ofPop(set, large, name.slice(-3), count);
-  } else if (/^b?zmpop$/.test(name)) {
-    const hasCount = isWord(args.at(-2)!, 'count');
-    const end = isWord(args.at(hasCount ? -3 : -1)!, 'min') ? 'min' : 'max';
-    yield* ofPop(set, large, end, hasCount ? args.at(-1) : undefined);
-  } else if (/^(eval|fcall)/.test(name)) {
-    // Queues of delayed jobs take the lowest scores in their scripts.
-    yield* ofPop(set, large, 'min', undefined);
-  } else {
-    const ranks = predictRanks(set, name, args, key);
-    if (ranks !== undefined) yield* large.ranks.coldData(ranks.first, ranks.end);
-  }
+  const ranks = ranksOf(set, name, args, key);
+  if (ranks !== undefined) return yield* large.ranks.coldData(ranks.first, ranks.end);
+  yield* coldMembers(set, args, key);
+  // Queues of delayed jobs take the lowest scores in their scripts.
+  const pop = /^(eval|fcall)/.test(name) ? { end: 'min', count: 1 } : popOf(name, args);
+  if (pop !== undefined) yield* ofPop(set, large, pop);
+}
+
+/** As `CollectionDefinition.coldReads`. */
+export function rankReads(set: SortedSet, args: readonly Buffer[], key: Buffer): number {
+  const { large } = set.data;
+  if (!(large instanceof PagedElements)) return 0;
+  const name = commandNameOf(args);
+  const ranks = ranksOf(set, name, args, key);
+  const count = ranks === undefined ? popOf(name, args)?.count : ranks.end - ranks.first;
+  return count === undefined ? memberReads(set, args, key) : coldAmong(large, count);
+}
+
+function ranksOf(set: SortedSet, name: string, args: readonly Buffer[], key: Buffer) {
+  if (name !== 'sort' && name !== 'sort_ro') return predictRanks(set, name, args, key);
+  // With a pattern that sorts nothing, only the members within the limit are read.
+  const by = args.findIndex((arg, at) => at > 1 && isWord(arg, 'by'));
+  const isPart = by > 0 && !args[by + 1]?.includes('*') && args.some((it) => isWord(it, 'limit'));
+  return { first: 0, end: isPart || !args[1]!.equals(key) ? 0 : set.count };
+}
+
+function popOf(name: string, args: readonly Buffer[]): Pop | undefined {
+  const countOf = (text?: Buffer) => Math.max(0, Number((text && parseInteger(text)) ?? 1));
+  if (/^bzpopm(in|ax)$/.test(name)) return { end: name.slice(-3), count: 1 };
+  if (/^zpopm(in|ax)$/.test(name)) return { end: name.slice(-3), count: countOf(args[2]) };
+  if (!/^b?zmpop$/.test(name)) return undefined;
+  const hasCount = isWord(args.at(-2)!, 'count');
+  const end = isWord(args.at(hasCount ? -3 : -1)!, 'min') ? 'min' : 'max';
+  return { end, count: countOf(hasCount ? args.at(-1) : undefined) };
 }
 
 function ofPop(
   { data, count: total }: SortedSet,
   elements: PagedElements,
-  end: string,
-  countText: Buffer | undefined,
+  { end, count }: Pop,
 ): ColdData[] {
   const command = data.owner.undo.commandNumber;
   const known = predicted.get(elements);
   const ends = known?.command === command ? known.ends : new Set<string>();
-  if (ends.has(end)) return [];
+  // A large pop needs several fetches.
+  if (ends.has(end) && count <= popMargin.far) return [];
   predicted.set(elements, { command, ends: ends.add(end) });
-  const count = Math.max(0, Number((countText && parseInteger(countText)) ?? 1));
   const within = (margin: number): ColdData[] => {
     const length = Math.min(total, count + margin);
     const first = end === 'min' ? 0 : total - length;
