@@ -16,7 +16,10 @@ const notRun: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'holt token': 'install.test.ts runs it',
     '--replace 1': 'install.test.ts runs it',
   },
-  'docs/benchmarks.md': { 'npm run load': 'It is a measurement of a minute' },
+  'docs/benchmarks.md': {
+    'npm run load': 'It is a measurement of a minute',
+    'npm run soak': 'It is a measurement of half an hour. .ci/long has a shorter one',
+  },
   'docs/clients.md': { sentinelPassword: 'It is a fragment. sentinel.test.ts has such clients' },
   'docs/cluster.md': {
     'cluster init': 'new-cluster.test.ts runs it',
