@@ -116,12 +116,14 @@ class ValueDigestRead extends FetchingRead {
   }
 
   protected override following(): Iterable<ColdData> {
-    return this.#digest === undefined ? this.#queue!.following(true) : [];
+    // There is no queue while a cold key is being looked up.
+    return this.#digest === undefined ? (this.#queue?.following(true) ?? []) : [];
   }
 
   #begin(keyspace: Keyspace): KeyQueue {
     const { keys } = keyspace;
     this.#queue?.clear();
+    this.#queue = undefined;
     this.#keys = this.#names.map((name) => {
       const entry = keys.find(name);
       return entry < 0 ? undefined : new QueuedKey(keys, keys.entries.id(entry), entry);

@@ -126,6 +126,15 @@ describe('Keys whose names have left memory', () => {
     assert.equal(cold.blockingReads, 0);
   });
 
+  it('have the same digests as in memory', () => {
+    const digests = () => read('debug|digest-value', '', 'key:1', 'missing', 'key:4000').reply;
+    const ofCold = digests();
+    assert.match(String(ofCold), /^\+[0-9a-f]{40},\+0{40},\+[0-9a-f]{40}$/);
+    cold.memory.limitBytes = Number.POSITIVE_INFINITY;
+    cold.run('MGET', 'key:1', 'key:4000');
+    assert.deepEqual(digests(), ofCold);
+  });
+
   it('give RANDOMKEY a name after one fetch', () => {
     let draws = 0;
     cold.close();
