@@ -219,6 +219,7 @@ describe('A cold list', () => {
       cold = new ColdMachine();
       cold.run(...fillList('q', 1, 20_000, 'RPUSH', 1000));
       cold.evict();
+      assert(cold.memory.cold.total('coldBytes') > 19_000_000);
       const hashes: string[] = [];
       cold.machine.audit.takeSamples({
         isWanted: () => false,
@@ -231,7 +232,8 @@ describe('A cold list', () => {
           cold.stepped.pass(20);
         }
       }
-      assert(cold.memory.cold.total('readBytes') < 12_000_000);
+      // Each sample has an excerpt of 4 MiB and the beginning, and both are read ahead.
+      assert(cold.memory.cold.total('readBytes') < 2 * 6_500_000);
       return hashes;
     });
     assert.deepEqual(first, second);
