@@ -95,16 +95,17 @@ function testReplicas({ type }: TypeDefinition, samples: TypeSamples): void {
   }
 
   it('gives the same replies for the same budget when it has left memory [slow]', async () => {
-    const reads = mock.method(
-      SqliteDisk.prototype,
-      type.name === 'string' ? 'readValue' : 'readRange',
+    // A short value or small collection is read together with its key.
+    const reads = ([type.name === 'string' ? 'readValue' : 'readRange', 'readKeys'] as const).map(
+      (name) => mock.method(SqliteDisk.prototype, name),
     );
     try {
       const random = new SeededRandom(Number(process.env.HOLT_SEED ?? 5));
       await compareWithPagedOut(entriesOf(random, ['metered']), random, options);
-      assert(reads.mock.callCount() > 20, `only ${reads.mock.callCount()} reads of live.db`);
+      const count = reads.reduce((sum, read) => sum + read.mock.callCount(), 0);
+      assert(count > 20, `only ${count} reads of live.db`);
     } finally {
-      reads.mock.restore();
+      for (const read of reads) read.mock.restore();
     }
   });
 
