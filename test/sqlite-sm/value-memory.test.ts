@@ -108,11 +108,11 @@ describe('Values beyond the memory for them', () => {
     assert(questions >= 3 && budget.usedBytes > usedBytes * 0.9, `${budget.usedBytes} bytes`);
   });
 
-  it('are none where names and short values fill it, however busy the machine is [slow]', async () => {
+  it('are none where names that cannot leave fill it, however busy the machine is [slow]', async () => {
     for (let i = 0; !budget.isExhausted; i++) {
-      assert(i < 40_000, `${budget.neededBytes} bytes are needed after ${i} keys`);
-      harness.run('SET', `key:${i}`, 'short');
-      harness.run('SET', 'long', 'x'.repeat(i % 50_000));
+      assert(i < 3000, `${budget.neededBytes} bytes are needed after ${i} keys`);
+      harness.run('SET', `key:${i}`.padEnd(1025, '.'), 'short');
+      harness.run('SET', 'long', 'x'.repeat(20 * i));
       if (i % 100 === 0) await turn();
     }
     harness.run('FLUSHALL');
