@@ -42,6 +42,11 @@ const targetSeconds = 2;
 const correctionSeconds = 4;
 /** A follower that is far behind gets the other half of its speed to catch up. */
 const catchUpShare = 1 / 2;
+/**
+ * If it has only just turned slow, half of its average is more than it achieves, and its lag would
+ * go on growing. So writes are then also kept below this share of its speed in the last seconds.
+ */
+const recent = { seconds: 5, share: 0.9 };
 
 export class FollowerPace {
   /** Undefined while the group waits for it. */
@@ -52,6 +57,9 @@ export class FollowerPace {
   /** Sums over the time in which it has worked at its limit, with less weight for older samples. */
   #bytes = 0;
   #seconds = 0;
+  /** The same for the last seconds, since it began to lag. */
+  #recentBytes = 0;
+  #recentSeconds = 0;
   #lostSeconds = 0;
   #silentSeconds = 0;
 
@@ -74,6 +82,9 @@ export class FollowerPace {
       this.#bytes += this.isLagging ? progressBytes : allowedRate * seconds;
       this.#seconds += seconds;
     }
+    const recentWeight = this.isLagging ? Math.exp(-seconds / recent.seconds) : 0;
+    this.#recentBytes = this.#recentBytes * recentWeight + progressBytes;
+    this.#recentSeconds = this.#recentSeconds * recentWeight + seconds;
     this.#silentSeconds = this.isLagging && progressBytes === 0 ? this.#silentSeconds + seconds : 0;
     this.#countLostTime(sample);
     this.leftBehind = isAtLimit ? this.#judge(offeredRate) : undefined;
@@ -108,6 +119,9 @@ export class FollowerPace {
     if (!this.isLagging || !speed) return Number.POSITIVE_INFINITY;
     const lagSeconds = lagBytes / speed;
     if (lagSeconds < targetSeconds / 2) return Number.POSITIVE_INFINITY;
-    return speed * Math.max(catchUpShare, 1 + (targetSeconds - lagSeconds) / correctionSeconds);
+    const share = 1 + (targetSeconds - lagSeconds) / correctionSeconds;
+    if (share > catchUpShare) return speed * share;
+    const recentSpeed = this.#recentSeconds > 0 ? this.#recentBytes / this.#recentSeconds : speed;
+    return Math.min(speed * catchUpShare, recentSpeed * recent.share);
   }
 }

@@ -1,7 +1,7 @@
 // A writer that fills the log as fast as the write gate lets it, and the checks that go with it:
 //
 //   always          each log stays within its allowance and the reserve
-//   after faults    the writer makes progress, and a follower with half its speed stays close
+//   after faults    writers make progress, and a slow follower stays close or is left behind
 
 import assert from 'node:assert/strict';
 import type { SimWorld } from '../../faults/sim-world.js';
@@ -26,7 +26,9 @@ export class Flood {
   readonly #world: SimWorld;
   readonly #cluster: Cluster;
   readonly #plan: DiskPlan;
+  /** Also those of the other clients, which share the rate that the gate allows. */
   #takenBytes = 0;
+  readonly #proposedBytes = new WeakMap<object, number>();
   #isOver = false;
 
   constructor(world: SimWorld, cluster: Cluster, plan: DiskPlan) {
@@ -39,28 +41,36 @@ export class Flood {
   /** To be called when the faults have ended. Ends the flood. */
   checkSteadyState(): void {
     const [world, cluster] = [this.#world, this.#cluster];
-    world.run(settleMs);
+    world.run(settleMs - windowMs);
+    const offeredRate = Math.max(floodBytesPerSecond, this.#rateOfWindow());
     const slow = cluster.voters.findLast((server) => server !== cluster.leader);
     if (slow !== undefined) slow.slowMs = slowMs;
     for (let window = 0; window < windows; window += 1) {
-      const before = this.#takenBytes;
-      world.run(windowMs);
-      const rate = (1000 * (this.#takenBytes - before)) / windowMs;
-      assert(rate > floodBytesPerSecond / 50, `The writer makes no progress: ${rate} bytes/s`);
-      if (slow !== undefined) this.#checkLag(slow, rate);
+      const rate = this.#rateOfWindow();
+      assert(rate > floodBytesPerSecond / 50, `Writers make no progress: ${rate} bytes/s`);
+      if (slow !== undefined) this.#checkLag(slow, rate, offeredRate);
     }
     if (slow !== undefined) slow.slowMs = 0;
     this.#isOver = true;
   }
 
-  /** A voter that is left behind is reported. One that is not must be seconds behind at most. */
-  #checkLag(slow: SimServer, rate: number): void {
+  #rateOfWindow(): number {
+    const before = this.#takenBytes;
+    this.#world.run(windowMs);
+    return (1000 * (this.#takenBytes - before)) / windowMs;
+  }
+
+  /**
+   * A voter that is left behind is reported. One that is not must be seconds behind at most, or
+   * lack only what was written while the leader measured its speed.
+   */
+  #checkLag(slow: SimServer, rate: number, offeredRate: number): void {
     const { leader } = this.#cluster;
     if (leader === undefined || leader === slow || !slow.isRunning) return;
     const { flow, storage } = leader.process;
     if (!flow!.followers.isAwaited(slow.id) || slow.node.isReceivingSnapshot) return;
     const lagBytes = storage.journal.bytesBehind(slow.node.status().durableIndex);
-    const lagBytesMax = Math.max(6 * rate, 3 * floodBytesPerSecond);
+    const lagBytesMax = Math.max(6 * rate, 3 * offeredRate);
     assert(lagBytes <= lagBytesMax, `${slow.name} is awaited, and ${lagBytes} bytes behind`);
   }
 
@@ -69,11 +79,13 @@ export class Flood {
     for (const server of this.#cluster.servers) if (server.isRunning) this.#checkLog(server);
     const process = this.#cluster.leader?.process;
     process?.timers.run(() => {
+      const { proposedBytes } = process.node;
+      this.#takenBytes += proposedBytes - (this.#proposedBytes.get(process) ?? proposedBytes);
+      this.#proposedBytes.set(process, proposedBytes);
       const { capacity } = process.gate;
       if (!process.node.isServing || capacity.refusal !== undefined) return;
       if (!process.machine.ownsSlot(slot) || capacity.holdsWrites()) return;
       process.propose(command);
-      this.#takenBytes += floodCommandBytes;
     });
     this.#world.after(periodMs, () => this.#write());
   }

@@ -229,6 +229,17 @@ describe('The backlog of followers', () => {
     }
   });
 
+  it('stops the lag from growing soon after one that it waits for has become much slower', () => {
+    const group = Object.assign(new Group(), { speed: 14 * MiB });
+    group.run(100);
+    group.speed = 2.2 * MiB;
+    group.run(15);
+    const { lagSeconds } = group;
+    group.run(15);
+    assert(group.lagSeconds < lagSeconds + 1, `from ${lagSeconds} to ${group.lagSeconds} s behind`);
+    assert.deepEqual(group.causes, []);
+  });
+
   it('keeps its last decision between a tenth and a fifth', () => {
     const awaited = Object.assign(new Group(), { speed: 8 * MiB });
     const left = Object.assign(new Group(), { speed: MiB });
