@@ -45,6 +45,8 @@ export interface SimClientOptions {
   readonly isReader: boolean;
   /** A plain client, at the proxy of any server. */
   readonly isAtProxy?: boolean;
+  /** Its reads can wait for cold data. */
+  readonly hasFetches?: boolean;
   readonly pauseMsMax: number;
   /** Commands under way at once, at most. */
   readonly depthMax: number;
@@ -211,6 +213,9 @@ export class SimClient {
       this.#later(world.random() * pauseMsMax, () => {
         if (this.#isStopped || connection !== this.#connections) return this.#next();
         const check = (reply: unknown): void => {
+          // A fetch can come between WATCH and GET, and the key may be created meanwhile. If it is
+          // deleted again, that is no change for WATCH (docs/differences.md).
+          if (this.#options.hasFetches === true && (reply as unknown[])[0] === null) return;
           assert.equal((reply as unknown[])[0], found, `${key} was watched, and has changed`);
         };
         const change = world.random() < 0.2 ? [this.#called(['DEL', key])] : [];

@@ -369,6 +369,7 @@ class Simulation {
       isReader,
       // Not drawn: runs without proxies stay what they were.
       isAtProxy: !isReader && (this.#world.seed + number) % 3 === 0,
+      hasFetches: this.#plan.fetchMsMax !== undefined,
       pauseMsMax: isReader ? readerPauseMsMax : clientPauseMsMax,
       depthMax: clientDepthMax,
       delayMsMax: clientDelayMsMax,
