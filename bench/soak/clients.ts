@@ -6,7 +6,8 @@ import { keySlot, slotCount } from '../../sqlite-sm/internal.js';
 import { Histogram } from '../load/histogram.js';
 import { Random } from '../load/random.js';
 import { Connection, lostError, type OnReply } from './connection.js';
-import { type Ledger, nameOf } from './ledger.js';
+import type { Ledger } from './ledger.js';
+import { nameOf } from './shapes.js';
 
 /** What has happened since the last call of `Clients.takeTally`. */
 export class Tally {
@@ -49,7 +50,7 @@ export class Clients {
   constructor(options: ClientsOptions) {
     this.#options = options;
     this.#slots = Uint16Array.from({ length: options.ledger.keyCount }, (_, key) =>
-      keySlot(Buffer.from(nameOf(key))),
+      keySlot(Buffer.from(options.ledger.shape.keyOf(key))),
     );
     this.#ports.fill(options.ports()[0]!);
   }
@@ -65,7 +66,8 @@ export class Clients {
     const { ledger } = this.#options;
     return this.#forAllKeys(undefined, (connection, key, done) => {
       const version = ledger.nextVersion();
-      connection.push(ledger.headOfSet(key, version), ledger.tailOf(key, version), (error) => {
+      const head = ledger.headOfSet(key, version, true);
+      connection.push(head, ledger.tailOf(key, version), (error) => {
         if (error === undefined) ledger.onAcknowledged(key, version);
         else if (isUncertain(error, connection)) ledger.onUncertain(key, version);
         done(error);

@@ -1,4 +1,4 @@
-// A connection that knows the replies to SET and GET, and copies a value only if it arrives in
+// A connection that knows the replies that are no arrays, and copies a value only if it arrives in
 // pieces. The clients share two cores with the servers, so their cost shows in every figure.
 
 import type { Socket } from 'node:net';
@@ -14,7 +14,7 @@ const received = Buffer.allocUnsafeSlow(256 * 1024);
 let unsent = Buffer.allocUnsafeSlow(1024 * 1024);
 let unsentBytes = 0;
 
-const [errorType, bulkType] = ['-', '$'].map((sign) => sign.charCodeAt(0));
+const [errorType, bulkType, integerType] = ['-', '$', ':'].map((sign) => sign.charCodeAt(0));
 
 export class Connection {
   readonly #socket: Socket;
@@ -85,7 +85,8 @@ export class Connection {
     const isPlain = type !== bulkType && type !== errorType;
     const line = isPlain ? '' : bytes.toString('latin1', at + 1, lineEnd - 2);
     if (type !== bulkType || line === '-1') {
-      this.#waiting.shift()!(type === errorType ? line : undefined, undefined);
+      const digits = type === integerType ? bytes.subarray(at + 1, lineEnd - 2) : undefined;
+      this.#waiting.shift()!(type === errorType ? line : undefined, digits);
       return lineEnd;
     }
     const valueEnd = lineEnd + Number(line);

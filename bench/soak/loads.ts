@@ -1,8 +1,12 @@
 // The loads that a soak test can run. Each overwrites a fixed set of keys, so the data does not
 // grow, and only the log and the snapshots can fill a disk.
 
+import { type Shape, shapes } from './shapes.js';
+
 export interface SoakLoad {
   readonly meaning: string;
+  readonly shape: Shape;
+  /** Or elements, in a shape with collections. */
   readonly keys: number;
   readonly valueBytes: number;
   readonly clients: number;
@@ -16,6 +20,7 @@ export interface SoakLoad {
 
 const overwrite: SoakLoad = {
   meaning: 'SETs of 4 KiB on 1.1 GB of data',
+  shape: shapes.strings,
   keys: 250_000,
   valueBytes: 4096,
   clients: 200,
@@ -35,6 +40,28 @@ export const loads = {
     meaning: 'SETs of 4 KiB on 2.5 GB, with value-memory 400mb',
     keys: 600_000,
     options: ['--value-memory', '400mb'],
+  },
+  'cold-keys': {
+    ...overwrite,
+    meaning: 'SETs of 72 B on 2,000,000 keys, with value-memory 64mb',
+    keys: 2_000_000,
+    valueBytes: 72,
+    options: ['--value-memory', '64mb'],
+  },
+  'cold-list': {
+    ...overwrite,
+    meaning: 'LSETs of 1 KiB on a list of 270 MB, with value-memory 64mb',
+    shape: shapes.list,
+    valueBytes: 1024,
+    options: ['--value-memory', '64mb'],
+  },
+  'cold-members': {
+    ...overwrite,
+    meaning: 'changes in a hash, a set and a sorted set of 700,000 each, with value-memory 64mb',
+    shape: shapes.members,
+    keys: 2_100_000,
+    valueBytes: 32,
+    options: ['--value-memory', '64mb'],
   },
   target: {
     ...overwrite,

@@ -39,7 +39,7 @@ export async function soak(setup: SoakSetup): Promise<string[]> {
   const { load, events, logDirectory, say } = setup;
   const cluster = await SoakCluster.start({ ...setup, groups: load.groups });
   if (setup.roundTripMs > 0) await delayPorts(busPortsOf(cluster), setup.roundTripMs);
-  const ledger = new Ledger(load.keys, load.valueBytes);
+  const ledger = new Ledger(load.keys, load.valueBytes, load.shape);
   const clients = clientsOf(setup, ledger, () => cluster.running.map((each) => portOf(each, 1)));
   await clients.fill();
   say(`${grouped(load.keys)} keys are written`);
@@ -76,7 +76,7 @@ export async function floorRate(setup: SoakSetup): Promise<number> {
   const directory = fs.mkdtempSync(join(setup.directory, 'floor-'));
   const disk = new FixedDisk(`${directory}.img`, directory, setup.diskBytes[0]!);
   const peer = await floor.start(fs.mkdtempSync(`${disk.mountPoint}/`), setup.basePort, {});
-  const ledger = new Ledger(setup.load.keys, setup.load.valueBytes);
+  const ledger = new Ledger(setup.load.keys, setup.load.valueBytes, setup.load.shape);
   const clients = clientsOf(setup, ledger, () => [peer.port]);
   await clients.fill();
   clients.start();
