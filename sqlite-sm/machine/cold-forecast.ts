@@ -41,6 +41,11 @@ export class ColdForecast {
     return all.some(({ paging, large }) => paging.cold.count > 0 || large.pagedCount > 0);
   }
 
+  /** False if `refusalOf` refuses nothing. */
+  get mayRefuse(): boolean {
+    return this.#keyspace().databases.all.some(({ large }) => large.pagedCount > 0);
+  }
+
   /** As in cold-limit.ts. The number of the arguments must fit the command. */
   refusalOf(command: Command, db: number, args: readonly Buffer[]): ErrorReply | undefined {
     return refusalOfColdReads(this.#keyspace(), command, db, args);

@@ -54,7 +54,7 @@ export interface AdmissionOptions {
   /** Clients that wait for elements, whose commands follow the writes that may serve them. */
   readonly waiters?: Pick<KeyWaiters, 'isEmpty' | 'serveBehind'>;
   readonly feeds?: Pick<MachineFeeds, 'mayRefuse' | 'refusalOf'>;
-  readonly cold?: Pick<SqliteStateMachine['coldForecast'], 'refusalOf'>;
+  readonly cold?: Pick<SqliteStateMachine['coldForecast'], 'mayRefuse' | 'refusalOf'>;
 }
 
 export class Admission implements LocalReplica {
@@ -130,7 +130,7 @@ export class Admission implements LocalReplica {
 
   /** No simple write is refused. */
   get takesAllWrites(): boolean {
-    if (this.#feeds?.mayRefuse === true) return false;
+    if (this.#feeds?.mayRefuse === true || this.#cold?.mayRefuse === true) return false;
     return this.#capacity.refusal === undefined && this.#capacity.importRefusal === undefined;
   }
 
