@@ -145,6 +145,10 @@ export class Admission implements LocalReplica {
       const refusal = this.#feeds!.refusalOf(commandOf(call), call.db, plainArguments(call.args));
       if (refusal !== undefined) return refusal;
     }
+    for (const call of this.#cold?.mayRefuse ? transaction.dataCommands : []) {
+      const refusal = this.#cold!.refusalOf(commandOf(call), call.db, call.args);
+      if (refusal !== undefined) return refusal;
+    }
     if (!this.isVersionInUse(featureVersions.pricedPatterns)) {
       for (const call of transaction.dataCommands) this.#pricePatterns(commandOf(call), call.args);
     }

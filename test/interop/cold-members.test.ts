@@ -104,6 +104,8 @@ describe('Large collections beyond memory', function () {
   it('are refused to a command that needs too many of them, before it is logged', async () => {
     await untilCold();
     assert.match(String(await client.call('SPOP', set, count)), /OOM .* in parts/);
+    const replies = await client.pipeline([['MULTI'], ['SPOP', set, count], ['EXEC']]);
+    assert.match(replies.map(String).join().slice(0, 500), /OOM .* in parts/);
     assert.equal(await client.call('SCARD', set), count);
   });
 
