@@ -72,6 +72,11 @@ export class Databases {
     );
   }
 
+  /** @internal Whether the names of keys or of elements have left memory. */
+  get hasColdNames(): boolean {
+    return this.all.some(({ paging, large }) => paging.cold.count > 0 || large.pagedCount > 0);
+  }
+
   // ---------------------------------------------------------------------------- a start
 
   /** Begins anew, without keys. */

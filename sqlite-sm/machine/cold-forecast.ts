@@ -4,6 +4,7 @@
 // It reads nothing itself. So the long value of a cold key is predicted only once the key is
 // loaded.
 
+import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
 import type { ErrorReply } from '../../resp/internal.js';
 import { type ColdData, ColdSet } from '../base/cold-data.js';
@@ -17,7 +18,8 @@ import { readHold, readRelease } from '../keyspace/group-state/two-phase-records
 import type { Keyspace } from '../keyspace/keyspace.js';
 import type { Keys } from '../memory/keys.js';
 import { collectionDefinitionOf } from '../types/registry.js';
-import { refusalOfColdReads } from './cold-limit.js';
+import { type Call, refusalOfColdCommand, refusalOfColdTransaction } from './cold-limit.js';
+import { ColdOperands } from './cold-operands.js';
 import { coldKeysOf } from './key-forecast.js';
 
 /** These replace the values of their keys, or use only their heads. */
@@ -37,25 +39,43 @@ export class ColdForecast {
 
   /** Whether the names of keys or of elements have left memory. */
   get hasColdKeys(): boolean {
-    const { all } = this.#keyspace().databases;
-    return all.some(({ paging, large }) => paging.cold.count > 0 || large.pagedCount > 0);
+    return this.#keyspace().databases.hasColdNames;
   }
 
-  /** False if `refusalOf` refuses nothing. */
+  /** False if `refusalOf` refuses no write. */
   get mayRefuse(): boolean {
     return this.#keyspace().databases.all.some(({ large }) => large.pagedCount > 0);
   }
 
   /** As in cold-limit.ts. The number of the arguments must fit the command. */
   refusalOf(command: Command, db: number, args: readonly Buffer[]): ErrorReply | undefined {
-    return refusalOfColdReads(this.#keyspace(), command, db, args);
+    return refusalOfColdCommand(this.#keyspace(), command, db, args);
   }
 
+  refusalOfTransaction(calls: readonly Call[]): ErrorReply | undefined {
+    return refusalOfColdTransaction(this.#keyspace(), this.#commands, calls);
+  }
+
+  /** For a read outside the log. Nothing is fetched for one that is going to be refused. */
   ofCommand(db: number, args: readonly Buffer[]): readonly ColdData[] {
-    return collect((found) => this.#addCommand(found, db, args, 0));
+    return this.#ofReads([{ db, args }], (found) => this.#addCommand(found, db, args, 0));
   }
 
-  /** For the payload of an entry with this stamp, or the record of a transaction. */
+  /** As `ofCommand`, for the record of a transaction. */
+  ofTransaction(record: Buffer): readonly ColdData[] {
+    const transaction = decodeRecord(record, 0);
+    assert(transaction.kind === transactionKind, 'A transaction is expected');
+    const { stampMs } = this.#keyspace();
+    return this.#ofReads(transaction.commands, (found) => this.#addRecords(found, record, stampMs));
+  }
+
+  #ofReads(calls: readonly Call[], add: (found: ColdSet) => void): readonly ColdData[] {
+    return collect((found) => {
+      if (!this.mayRefuse || this.refusalOfTransaction(calls) === undefined) add(found);
+    });
+  }
+
+  /** For the payload of an entry with this stamp. */
   ofRecords(records: Buffer, stampMs = this.#keyspace().stampMs): readonly ColdData[] {
     return collect((found) => this.#addRecords(found, records, stampMs));
   }
@@ -89,11 +109,14 @@ export class ColdForecast {
       this.#addRecords(found, part, stampMs);
     const keys = this.#keyspace().databases.all[db]!;
     if (keys.coldBytes === 0) return;
-    for (const name of commandKeys(command, args)) {
+    const names = commandKeys(command, args);
+    for (const name of names) {
       if (found.isFull) return;
       const entry = keys.findInMemory(name);
       if (entry >= 0) found.addAll(this.#ofKey(keys, entry, args, name));
     }
+    if (keys.large.pagedCount === 0) return;
+    found.addAll(ColdOperands.of(this.#keyspace(), db, command.name, names)?.coldData() ?? []);
   }
 
   #coldKeysOf(command: Command, db: number, given: readonly Buffer[], stampMs: number): ColdData[] {

@@ -33,7 +33,7 @@ import {
 import { LockedSlotError, lockedSlot } from '../keyspace/group-state/two-phase-state.js';
 import { BeyondMemoryError } from '../storage/cold-reader.js';
 import { isFatal, isLocalFailure } from '../storage/error-kinds.js';
-import { refusalOfColdReads } from './cold-limit.js';
+import { refusalOfColdCommand, refusalOfColdTransaction } from './cold-limit.js';
 import type { LiveState } from './live-state.js';
 
 /** Returned by `read` when the applied stamp must first catch up with the reader's clock. */
@@ -97,11 +97,11 @@ export class StateReader {
       this.#options.finishEntry();
       this.#options.risks?.onCommand(this.#state.keyspace, { command, db, args }, nowMs);
     }
-    const refusal = refusalOfColdReads(this.#state.keyspace, command, db, args);
-    if (refusal !== undefined) return refusal;
     const sliced = command.begin?.(args);
-    if (sliced === undefined)
-      return this.#runRead(db, nowMs, command, args, isNoTouch, permissions);
+    if (sliced === undefined) {
+      const refusal = refusalOfColdCommand(this.#state.keyspace, command, db, args);
+      return refusal ?? this.#runRead(db, nowMs, command, args, isNoTouch, permissions);
+    }
     sliced.isInTransaction = this.#isInTransaction;
     sliced.isNoTouch = isNoTouch;
     return sliced;
@@ -230,6 +230,9 @@ export class StateReader {
   ): Reply | typeof needsNewerStamp {
     const transaction = decodeRecord(record, 0);
     assert(transaction.kind === transactionKind, 'A transaction is expected');
+    const { commands } = this.#options;
+    const refusal = refusalOfColdTransaction(this.#state.keyspace, commands, transaction.commands);
+    if (refusal !== undefined) return refusal;
     for (const { db, name, version } of transaction.watched) {
       const versions = this.readVersions(db, [name], nowMs);
       if (versions === needsNewerStamp) return needsNewerStamp;
@@ -238,7 +241,7 @@ export class StateReader {
     }
     // Before the first command, whose misses a repetition would report again.
     for (const { db, args } of transaction.commands) {
-      const command = this.#options.commands.find(args[0]!);
+      const command = commands.find(args[0]!);
       const names = command && arityFits(command, args.length) ? commandKeys(command, args) : [];
       if (this.readVersions(db, names, nowMs) === needsNewerStamp) return needsNewerStamp;
     }

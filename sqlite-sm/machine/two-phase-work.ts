@@ -12,6 +12,7 @@ import { KeyspaceCounts } from '../keyspace/keyspace-counts.js';
 import { type DryRun, dryRunLock } from '../sharding/two-phase-commit/dry-run.js';
 import { SlotChanges } from '../sharding/two-phase-commit/slot-changes.js';
 import { isLocalFailure } from '../storage/error-kinds.js';
+import { type Call, refusalOfColdTransaction } from './cold-limit.js';
 import type { LiveState } from './live-state.js';
 
 export interface TwoPhaseWorkOptions extends Pick<RunnerOptions, 'onCommandFailure'> {
@@ -71,11 +72,13 @@ export class TwoPhaseWork {
       counts.add(lookups);
       for (const { db, name } of misses) onMiss(db, name);
     };
+    const refusalOf = (calls: readonly Call[]) =>
+      refusalOfColdTransaction(keyspace, commands, calls);
     keyspace.onMiss = (db, name) => misses.push({ db, name });
     try {
       return {
         ...dryRunLock(
-          { keyspace, commands, coordinatorVersion, onRead, onFailure },
+          { keyspace, commands, coordinatorVersion, refusalOf, onRead, onFailure },
           lock,
           fetchedFrom,
         ),

@@ -54,7 +54,10 @@ export interface AdmissionOptions {
   /** Clients that wait for elements, whose commands follow the writes that may serve them. */
   readonly waiters?: Pick<KeyWaiters, 'isEmpty' | 'serveBehind'>;
   readonly feeds?: Pick<MachineFeeds, 'mayRefuse' | 'refusalOf'>;
-  readonly cold?: Pick<SqliteStateMachine['coldForecast'], 'mayRefuse' | 'refusalOf'>;
+  readonly cold?: Pick<
+    SqliteStateMachine['coldForecast'],
+    'mayRefuse' | 'refusalOf' | 'refusalOfTransaction'
+  >;
 }
 
 export class Admission implements LocalReplica {
@@ -145,10 +148,8 @@ export class Admission implements LocalReplica {
       const refusal = this.#feeds!.refusalOf(commandOf(call), call.db, plainArguments(call.args));
       if (refusal !== undefined) return refusal;
     }
-    for (const call of this.#cold?.mayRefuse ? transaction.dataCommands : []) {
-      const refusal = this.#cold!.refusalOf(commandOf(call), call.db, call.args);
-      if (refusal !== undefined) return refusal;
-    }
+    const ofCold = this.#cold?.refusalOfTransaction(transaction.dataCommands);
+    if (ofCold !== undefined) return ofCold;
     if (!this.isVersionInUse(featureVersions.pricedPatterns)) {
       for (const call of transaction.dataCommands) this.#pricePatterns(commandOf(call), call.args);
     }

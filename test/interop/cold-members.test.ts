@@ -106,7 +106,41 @@ describe('Large collections beyond memory', function () {
     assert.match(String(await client.call('SPOP', set, count)), /OOM .* in parts/);
     const replies = await client.pipeline([['MULTI'], ['SPOP', set, count], ['EXEC']]);
     assert.match(replies.map(String).join().slice(0, 500), /OOM .* in parts/);
+    const overGroups = [['MULTI'], ['SET', 'a', 1], ['SPOP', set, count], ['EXEC']];
+    assert.match((await client.pipeline(overGroups)).map(String).join(), /OOM .* in parts/);
+    assert.equal(await client.call('EXISTS', 'a'), 0);
     assert.equal(await client.call('SCARD', set), count);
+  });
+
+  it('report their changes to a feed, with the old values [slow]', async () => {
+    await untilCold();
+    await client.call('HOLT', 'FEED', 'CREATE', 'feed', 'PREFIX', hash, 'VALUES', 'BOTH');
+    for (const change of [5, -5]) await client.call('HINCRBY', hash, nameOf(1), change);
+    await eventually('the events arrive', async () => (await client.call('XLEN', 'feed')) === 2);
+    const [[, fields]] = (await client.call('XRANGE', 'feed', '-', '+')) as [[string, string[]]];
+    const shown = (name: string) => fields[fields.indexOf(`${name}:${nameOf(1)}`) + 1];
+    assert.deepEqual([shown('old'), shown('new')], ['1', '6']);
+    await client.call('HOLT', 'FEED', 'DROP', 'feed');
+    await client.call('DEL', 'feed');
+  });
+
+  it('come back whole from an export, and by an undo [slow]', async () => {
+    const { address, baseAddress, directory } = cluster.server(1);
+    const file = join(cluster.directory, 'dump.rdb');
+    const succeeds = async (...args: string[]) => {
+      const { code, stderr } = await runHolt(args);
+      assert.equal(code, 0, stderr);
+    };
+    await untilCold();
+    await succeeds('export', '--connect', address, '--to', file);
+    await client.call('FLUSHALL');
+    await succeeds('undo', '--until', 'before:last', '--yes', '--dir', directory);
+    await untilCold();
+    await assertWhole();
+    await client.call('FLUSHALL');
+    await succeeds('import', file, '--to', baseAddress);
+    await untilCold();
+    await assertWhole();
   });
 
   it('move to another group while they change [slow]', async () => {

@@ -72,6 +72,8 @@ export interface DryRunOptions {
   readonly commands: CommandTable;
   /** The highest apply version that the coordinator's program knows. */
   readonly coordinatorVersion: number;
+  /** Why this replica does not run the commands of a part, whatever their results would be. */
+  readonly refusalOf: (commands: DecodedTransaction['commands']) => ErrorReply | undefined;
   /** A read has run. */
   readonly onRead: () => void;
   /** A mistake in the code of a command. Returns the reply. */
@@ -169,6 +171,8 @@ class RunningDryRun {
       if (reply !== undefined) return { kind: 'refused', reply };
     }
     if (!isFetched) {
+      const reply = this.#options.refusalOf(commands);
+      if (reply !== undefined) return { kind: 'refused', reply };
       return { kind: 'ran', replies: commands.map(({ db, args }) => this.#run(db, args)) };
     }
     for (const { db, args } of commands) for (const name of args.slice(1)) this.#fetch(db, name);

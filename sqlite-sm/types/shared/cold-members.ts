@@ -9,12 +9,12 @@ import type { Collection } from '../../keyspace/containers/collection-type.js';
 import { PagedElements } from '../../keyspace/containers/paged/paged-elements.js';
 
 /** These walk through all elements of the key at this position, or of all keys from there on. */
-const walkingOne = positions({ 'hgetall hkeys hvals smembers sdiff sort sort_ro': 1 });
+const walkingOne = positions({ 'dump hgetall hkeys hvals smembers sort sort_ro': 1 });
 const walkingAll = positions({ sunion: 1, 'sunionstore zunion': 2, zunionstore: 3 });
 /** So many elements, or so many bytes, are read in order in the time of one scattered read. */
-const inOneRead = { count: 16, bytes: 8192 };
-/** Nothing can be fetched for random members, so their reads do not overlap. */
-const randomWeight = 16;
+export const inOneRead = { count: 16, bytes: 8192 };
+/** Reads that cannot be fetched in advance, such as those of random members, do not overlap. */
+export const blockingWeight = 16;
 
 function positions(byNames: Record<string, number>): Map<string, number> {
   return new Map(
@@ -33,12 +33,17 @@ export function memberReads(value: Collection, args: readonly Buffer[], key: Buf
   const { large } = value.data;
   if (!(large instanceof PagedElements)) return 0;
   const name = commandNameOf(args);
-  if (isWalked(name, args, key)) {
-    return Math.max(large.coldCount / inOneRead.count, large.coldBytes / inOneRead.bytes);
-  }
+  // The write-back copies the rows, and later writes may have to wait for it.
+  const isCopied = name === 'copy' && args[1]?.equals(key) === true;
+  if (isCopied || isWalked(name, args, key)) return walkReads(large);
   if (!/^(spop|[sz]randmember|hrandfield)$/.test(name)) return 0;
   const count = Math.abs(Number((args[2] && parseInteger(args[2])) ?? 1));
-  return randomWeight * coldAmong(large, count);
+  return blockingWeight * coldAmong(large, count);
+}
+
+/** As `memberReads`, for a walk through all elements in the order of their numbers. */
+export function walkReads({ coldCount, coldBytes }: PagedElements): number {
+  return Math.max(coldCount / inOneRead.count, coldBytes / inOneRead.bytes);
 }
 
 /** How many of so many elements are likely to be cold. */

@@ -113,7 +113,7 @@ export class ColdReads {
   /** The cold data of the keys that the read names. */
   forecast(pending: PendingRead): readonly ColdData[] {
     const { coldForecast } = this.#options.machine;
-    if (pending instanceof TransactionRead) return coldForecast.ofRecords(pending.record);
+    if (pending instanceof TransactionRead) return coldForecast.ofTransaction(pending.record);
     if (pending instanceof WatchRead || pending instanceof ReadBatch) return [];
     return coldForecast.ofCommand(pending.database, pending.args);
   }

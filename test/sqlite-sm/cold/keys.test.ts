@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { evictArgs, SlicedRead } from '../../../sqlite-sm/index.js';
 import { wrongNameOf } from '../../../sqlite-sm/internal.js';
+import { coldLimits } from '../../../sqlite-sm/machine/cold-limit.js';
 import { Sqlite } from '../../../sqlite-sm/storage/driver.js';
 import { isDamage } from '../../../sqlite-sm/storage/error-kinds.js';
 import { EntryPrefetch } from '../../../src/group/cold/entry-prefetch.js';
@@ -56,6 +57,19 @@ describe('Keys whose names have left memory', () => {
     prefetch.releaseApplied();
     return reply;
   }
+
+  it('are too many for a KEYS in the log, but not for one that can pause', () => {
+    const usual = coldLimits.reads;
+    coldLimits.reads = 300;
+    try {
+      const calls = [{ db: 0, args: ['KEYS', 'key:1'].map(toBuffer) }];
+      const refusal = cold.machine.coldForecast.refusalOfTransaction(calls);
+      assert.match(String(refusal?.text), /^OOM/);
+      assert.deepEqual(read('KEYS', 'key:1').reply, ['key:1']);
+    } finally {
+      coldLimits.reads = usual;
+    }
+  });
 
   it('are counted, and take less than 20 bytes each', () => {
     assert.equal(read('DBSIZE').reply, count);

@@ -139,8 +139,11 @@ describe('Elements that have left memory with their names', () => {
     try {
       const refused = `HGETALL hash, SMEMBERS set, SORT set ALPHA STORE to, SUNIONSTORE to a set,
         ZUNIONSTORE to 1 zset, SORT zset, ZRANGE zset 0 -1, ZRANGESTORE to zset 0 400,
-        ZRANGEBYSCORE zset 0 400, ZPOPMIN zset 400, ZMPOP 1 zset MAX COUNT 400, SPOP set 30`;
-      const taken = `HLEN hash, SUNIONSTORE set a, ZUNIONSTORE zset 1 a, ZRANGE zset 0 200,
+        ZRANGEBYSCORE zset 0 400, ZPOPMIN zset 400, ZMPOP 1 zset MAX COUNT 400, SPOP set 30,
+        DUMP hash, DUMP zset, COPY zset to,
+        ZINTERSTORE to 2 set zset, SDIFF set a, ZINTERCARD 2 zset set`;
+      const taken = `SINTER set missing, SDIFFSTORE set missing set, COPY a set REPLACE,
+        HLEN hash, SUNIONSTORE set a, ZUNIONSTORE zset 1 a, ZRANGE zset 0 200,
         SORT zset BY nosort LIMIT 0 9, SORT a STORE zset, ZPOPMAX zset 200, SPOP set, DEL hash,
         ZREMRANGEBYRANK zset 0 -1, ZRANGEBYSCORE zset -inf +inf LIMIT 0 9, ZRANGE zset a b,
         ZMPOP x y z, ZUNIONSTORE to 9 a, SPOP set x`;
@@ -151,6 +154,27 @@ describe('Elements that have left memory with their names', () => {
       assert.deepEqual(taken.split(/,\s+/).filter(isRefused), []);
       assert.match(String(read('HVALS', 'hash').reply), /^-OOM .* in parts/);
       assert.equal((cold.run('HVALS', 'hash') as string[]).length, count);
+    } finally {
+      coldLimits.reads = usual;
+    }
+  });
+
+  it('are fetched for an intersection or a difference with a small set', () => {
+    const some = [3, 1500, 4999].map(nameOf);
+    cold.run('SADD', 'small', ...some, 'other');
+    assert.deepEqual(cold.runFetched('SINTER', 'set', 'small'), some);
+    assert.equal(cold.runFetched('ZDIFFSTORE', 'rest', '2', 'small', 'zset'), 1);
+    assert.equal(cold.blockingReads, 0);
+  });
+
+  it('are refused to a transaction whose commands need too many of them together', () => {
+    const usual = coldLimits.reads;
+    coldLimits.reads = 300;
+    const call = { db: 0, args: ['ZRANGE', 'zset', '0', '200'].map(toBuffer) };
+    try {
+      assert.equal(cold.machine.coldForecast.refusalOfTransaction([call]), undefined);
+      const refusal = cold.machine.coldForecast.refusalOfTransaction([call, call]);
+      assert.match(String(refusal?.text), /^OOM/);
     } finally {
       coldLimits.reads = usual;
     }

@@ -44,6 +44,7 @@ export function rankReads(set: SortedSet, args: readonly Buffer[], key: Buffer):
 }
 
 function ranksOf(set: SortedSet, name: string, args: readonly Buffer[], key: Buffer) {
+  if (name === 'dump') return { first: 0, end: set.count };
   if (name !== 'sort' && name !== 'sort_ro') return predictRanks(set, name, args, key);
   // With a pattern that sorts nothing, only the members within the limit are read.
   const by = args.findIndex((arg, at) => at > 1 && isWord(arg, 'by'));

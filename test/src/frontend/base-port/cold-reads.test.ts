@@ -25,7 +25,7 @@ describe('Cold reads at a base port', () => {
       isCold && bytes?.includes('cold') ? [{ byteLength: 1 }] : [];
     Object.assign(coldForecast, {
       ofCommand: (_: number, args: Buffer[]) => needs(args[1]),
-      ofRecords: needs,
+      ofTransaction: needs,
     });
     Object.defineProperty(cold, 'isFetchUseful', { value: true });
     cold.fetch = ({ length }, done) => {
