@@ -127,6 +127,7 @@ export class LiveState {
       isMemoryShort: () =>
         this.valueMemory.freeBytes < budget.limitBytes / 8 && this.#status === 'open',
       coldKeys: options.coldKeys ?? usualColdKeys,
+      onBlockingRead: () => this.#keyspace.budget.onProgress?.(),
       isMidEntry: () => this.isMidEntry && this.#status === 'open',
       onMemoryChange: () => {
         if (this.#status === 'open') this.valueMemory.look();

@@ -23,6 +23,8 @@ export interface DiskColdReaderOptions extends ColdFetchesOptions {
   readonly hasColdData: () => boolean;
   readonly isMemoryShort: () => boolean;
   readonly coldKeys: ColdKeyOptions;
+  /** No timer runs while a command waits for the disk, so only this can tell that it takes long. */
+  readonly onBlockingRead: () => void;
 }
 
 /** The peak memory of a reply for each byte that it reads: the value, objects and copies. */
@@ -37,6 +39,8 @@ export class DiskColdReader implements ColdReader {
   readonly keys: ColdKeyReader | undefined;
   readonly canFetch: boolean;
   readonly fetches: ColdFetches;
+  /** As in `counts`, for this replica alone. */
+  readonly blocked = { reads: 0, ms: 0 };
   /** The caller of the running command catches `ColdMiss`. */
   mayWait = false;
   /** For the blocking reads of the running command. Never limited while an entry is applied. */
@@ -83,14 +87,17 @@ export class DiskColdReader implements ColdReader {
     // The check comes first, so that a single value of any size can be read.
     if (this.memoryLeft <= 0) throw new BeyondMemoryError();
     this.memoryLeft -= memoryFactorOf(data) * data.byteLength;
-    const { disk, clock, counts, onMemoryChange } = this.#options;
+    const { disk, clock, counts, onMemoryChange, onBlockingRead } = this.#options;
     onMemoryChange();
+    onBlockingRead();
     const startMs = clock.monotonicMs();
     const bytes = readRows(disk, data);
     const ms = clock.monotonicMs() - startMs;
     counts.onRead(bytes.length, ms);
     counts.add('blockingReads', 1);
     counts.add('blockingMs', ms);
+    this.blocked.reads += 1;
+    this.blocked.ms += ms;
     return bytes;
   }
 

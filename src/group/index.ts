@@ -14,6 +14,7 @@ export { OwnCapacity } from './capacity/own-capacity.js';
 export { SharedBudget } from './capacity/shared-budget.js';
 export { SnapshotPostponement } from './capacity/snapshot-postponement.js';
 export { bufferPool, memoryBudget } from './capacity/thread-memory.js';
+export { logBlockingReads } from './cold/blocking-read-log.js';
 export { confirmState, settleConfirmations } from './confirmation.js';
 export type { DiskAccount } from './disk/account.js';
 export { claimTable } from './disk/claim-table.js';

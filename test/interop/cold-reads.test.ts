@@ -1,19 +1,15 @@
 // Servers with more data than memory, on disks that hang or fail.
 
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import net from 'node:net';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { makeDirectory, removeDirectories } from '../sqlite-sm/machine-fixture.js';
+import { removeDirectories } from '../sqlite-sm/machine-fixture.js';
 import { ClusterUnderTest, type ServerUnderTest } from './cluster-under-test.js';
 import { eventually } from './eventually.js';
+import { faultyReadsLibrary } from './faulty-reads.js';
 import { RespConnection } from './resp-connection.js';
 
-const source = fileURLToPath(
-  new URL('../../../test/interop/programs/faulty-reads.c', import.meta.url),
-);
 /** It fills its block, whose unused bytes would count against the tiny `value-memory`. */
 const valueBytes = 20_460;
 const valueFor = (key: string) => key.padEnd(valueBytes, key);
@@ -42,11 +38,9 @@ describe('Data beyond memory', () => {
   }
 
   before(async () => {
-    const library = join(makeDirectory(), 'faulty-reads.so');
-    execFileSync('cc', ['-shared', '-fPIC', source, '-o', library, '-ldl']);
     cluster = await ClusterUnderTest.start({
       serverArguments: ['--value-memory', '32kb'],
-      environment: { LD_PRELOAD: library },
+      environment: { LD_PRELOAD: faultyReadsLibrary() },
     });
     leader = await cluster.leader();
     follower = (await cluster.followers())[0]!;

@@ -20,8 +20,6 @@ export const segmentLimits = {
 const rereadShare = 1 / 8;
 /** About a millisecond of checksums. */
 const evictedAtOnce = 8;
-/** For `Budget.noteWork`, by which a long command keeps its replica alive. */
-const readSteps = 50_000;
 
 export interface CachedSegment {
   page: { readonly bytes: Buffer } | undefined;
@@ -107,11 +105,10 @@ export class SegmentCache<Segment extends CachedSegment> {
 
   /** Returns the page of a cold segment. May throw `ColdMiss`. */
   read(segment: Segment, following: () => Iterable<ColdData>): NonNullable<Segment['page']> {
-    const { cold, budget } = this.home.owner;
+    const { cold } = this.home.owner;
     while (segment.page === undefined) {
       const data = this.coldData(segment);
       if (data === undefined) throw this.#rows.failure(segment.firstNumber, segment.lastNumber);
-      budget.noteWork(readSteps);
       data.keep(cold.read(data, following));
     }
     if (this.#rows.hasKey) this.#borrow(segment);

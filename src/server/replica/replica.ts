@@ -27,6 +27,7 @@ import {
   callSource,
   guardedTimers,
   LogSource,
+  logBlockingReads,
   reportLoading,
   reportSlots,
   StateChecks,
@@ -115,6 +116,7 @@ export class Replica {
     this.#cancels = [
       measurements.start(nodeTimers),
       reportLoading(machine, node.status().lastIndex, log, nodeTimers),
+      logBlockingReads(machine.cold.blocked, log, nodeTimers),
       nodeTimers.every(loopCheckMs, () => this.#checkLoop()),
       // A sample may read live.db, and find it damaged.
       guarded.every(stateCheckMs, () => this.#checks.check()),

@@ -1,5 +1,5 @@
-// For LD_PRELOAD. Reads of live.db wait while the file live.db.hang exists beside it, and fail
-// while live.db.fail does.
+// For LD_PRELOAD. Reads of live.db wait while the file live.db.hang exists beside it, take 5 ms
+// while live.db.slow does, and fail while live.db.fail does.
 
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -21,6 +21,7 @@ ssize_t pread64(int fd, void *bytes, size_t length, off64_t position) {
   static __typeof__(pread64) *real;
   if (!real) real = dlsym(RTLD_NEXT, "pread64");
   while (is_marked(fd, ".hang")) usleep(10000);
+  if (is_marked(fd, ".slow")) usleep(5000);
   if (!is_marked(fd, ".fail")) return real(fd, bytes, length, position);
   errno = EIO;
   return -1;

@@ -30,8 +30,6 @@ const pageOverheadBytes = 1024;
 const recentPages = 4;
 /** A read so shortly behind the last one is taken for a part of a walk. */
 const followingGapMax = 4;
-/** For `Budget.noteWork`, by which a long command keeps its replica alive. */
-const readSteps = 50_000;
 
 interface Epoch {
   pinCount: number;
@@ -101,11 +99,10 @@ export class ElementPages {
   }
 
   #readPage(wanted: ColdElement, isInOrder: boolean, following: () => Iterable<ColdData>): Page {
-    const { cold, budget } = this.rowSource.home.owner;
+    const { cold } = this.rowSource.home.owner;
     const { page, data } = isInOrder
       ? this.#pageFrom(wanted.number)
       : this.#makePage(wanted.number, wanted.number + 1, wanted.byteLength, true);
-    budget.noteWork(readSteps);
     this.#add(page, cold.read(data, following));
     this.#lastReadNumber = page.rows.to - 1;
     return page;
