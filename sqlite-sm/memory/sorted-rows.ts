@@ -15,6 +15,8 @@ const rowsMax = 512;
 const columnsMax = 4;
 /** Blocks grow in steps, or a short run would be copied for each new row. */
 const stepBytes = 128;
+/** Among random numbers, most rows are at most so far from where even gaps would put them. */
+const guessMargin = 14;
 const distanceBytesMax = 6;
 const doubleBytes = 8;
 const distanceLimits = Array.from({ length: distanceBytesMax + 1 }, (_, bytes) => 256 ** bytes);
@@ -91,7 +93,7 @@ export class SortedRows {
     if (this.#runs.length === 0) return this.#appendRun();
     const number = isLast ? this.#runs.length - 1 : this.#runOf(first, second);
     const run = this.#runs[number]!;
-    const at = isLast ? run.count : this.#placeIn(run, first, second);
+    const at = isLast ? run.count : this.#placeIn(number, first, second);
     this.#forgetStartsBehind(number);
     if (run.count < rowsMax && this.#fits(run)) return this.#insert(run, at);
     // Rows that come in order fill their runs completely.
@@ -108,7 +110,7 @@ export class SortedRows {
   remove(first: number, second = 0): void {
     const number = this.#runOf(first, second);
     const run = this.#runs[number]!;
-    const at = this.#placeIn(run, first, second);
+    const at = this.#placeIn(number, first, second);
     const row = at < run.count ? this.#read(run, at) : undefined;
     assert(row?.[0] === first && row[1] === second, 'A row to remove was not there');
     this.#length--;
@@ -152,7 +154,7 @@ export class SortedRows {
   walk(first: number, second: number, onRow: (row: Row) => boolean): void {
     if (this.#length === 0) return;
     const number = this.#runOf(first, second);
-    this.#walk(number, this.#placeIn(this.#runs[number]!, first, second), onRow);
+    this.#walk(number, this.#placeIn(number, first, second), onRow);
   }
 
   /** As `walk`, from the row with this number in the order. */
@@ -174,7 +176,7 @@ export class SortedRows {
     if (this.#length === 0) return 0;
     const number = this.#runOf(first, second);
     while (this.#starts.length <= number) this.#countNextStart();
-    return this.#starts[number]! + this.#placeIn(this.#runs[number]!, first, second);
+    return this.#starts[number]! + this.#placeIn(number, first, second);
   }
 
   get last(): Row | undefined {
@@ -220,16 +222,24 @@ export class SortedRows {
     return low - 1;
   }
 
-  /** How many rows of the run are before these columns. */
-  #placeIn(run: Run, first: number, second: number): number {
+  /**
+   * How many rows of the run with this number are before these columns. Each step of a binary
+   * search would miss the processor's cache, so it begins where evenly spread rows would have them.
+   */
+  #placeIn(number: number, first: number, second: number): number {
+    const run = this.#runs[number]!;
     const { bytes } = this.#slabs.locate(run.block, false);
     const { offset } = this.#slabs;
     const { rowBytes, bases } = run;
     const width = widthOf(run, 0);
     let low = 0;
     let high = run.count;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
+    const bound = this.#bounds[number]!;
+    const nextBound = this.#bounds[number + 1] ?? this.#greatest;
+    // It is 0 if the bounds are equal or infinite.
+    const guess = (high * ((first - bound) / (nextBound - bound))) | 0;
+    for (let probe = guess - guessMargin, step = 0; low < high; probe += 2 * guessMargin, step++) {
+      const middle = step < 2 && probe >= low && probe < high ? probe : (low + high) >>> 1;
       const start = offset + middle * rowBytes;
       const value = readNumber(bytes, start, width, bases[0]!);
       const isBefore =
