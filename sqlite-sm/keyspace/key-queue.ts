@@ -1,6 +1,7 @@
 // Some keys as of one moment, for a reader that takes them in order and may wait for the disk in
 // between. A key that changes before its turn is frozen first.
 
+import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
 import type { ColdData } from '../base/cold-data.js';
 import { stringType } from '../base/type-codes.js';
@@ -13,6 +14,8 @@ const frozenBytesMax = 64 * 1024 * 1024;
 /** After so many changes without a call of `watch`, the reader is taken to have left. */
 const changesMax = 1_000_000;
 
+export type Excerpts = ReturnType<NonNullable<Collection['excerpts']>>;
+
 export class QueuedKey {
   readonly keys: Keys;
   readonly id: number;
@@ -23,6 +26,8 @@ export class QueuedKey {
   expiryMs = 0;
   stringLength = 0;
   frozen: FrozenValue | undefined;
+  /** Instead of `frozen`, for a reader that needs only parts of a large collection. */
+  excerpts: Excerpts;
   #name: Buffer | undefined;
 
   /** `entry`: -1 for a cold key. */
@@ -35,7 +40,7 @@ export class QueuedKey {
 
   /** To be called before it is looked at, because it may be cold. May throw `ColdMiss`. */
   load(): this {
-    if (this.frozen !== undefined) return this;
+    if (this.hasChanged) return this;
     const { keys } = this;
     const entry = keys.orders.entryOf(this);
     this.entry = entry;
@@ -46,6 +51,10 @@ export class QueuedKey {
     return this;
   }
 
+  get hasChanged(): boolean {
+    return this.frozen !== undefined || this.excerpts !== undefined;
+  }
+
   /** Valid until the next change, as is `value`. */
   get name(): Buffer {
     if (this.#name !== undefined) return this.#name;
@@ -54,12 +63,13 @@ export class QueuedKey {
   }
 
   get isCold(): boolean {
-    return this.frozen === undefined && this.keys.blocks.isCold(this.entry);
+    return !this.hasChanged && this.keys.blocks.isCold(this.entry);
   }
 
   /** A frozen one must be ready. Otherwise it may throw `ColdMiss`. */
   value({ collections }: Keyspace): Buffer | Collection {
     const { keys, entry, frozen } = this;
+    assert(this.excerpts === undefined, 'The whole value was kept');
     if (frozen !== undefined) return frozen.open();
     return this.type === stringType ? keys.blocks.peekValue(entry) : collections.at(keys, entry);
   }
@@ -70,11 +80,19 @@ export class QueuedKey {
     this.frozen ??= new FrozenValue(keyspace, this.keys, this.entry);
     return this.frozen;
   }
+
+  /** As `freeze`. */
+  keepExcerpts(excerpts: NonNullable<Excerpts>): void {
+    this.load();
+    this.#name ??= this.keys.blocks.name(this.entry);
+    this.excerpts = excerpts;
+  }
 }
 
 export class KeyQueue implements KeyObserver {
   readonly #keyspace: Keyspace;
   readonly #databases: readonly Keys[];
+  readonly #excerptsOf: ((collection: Collection) => Excerpts) | undefined;
   /** The first is at the end. */
   readonly #left: QueuedKey[];
   /** By id, those that are left and not frozen. A key may be in the queue several times. */
@@ -82,7 +100,16 @@ export class KeyQueue implements KeyObserver {
   #frozenBytes = 0;
   #changes = 0;
 
-  constructor(keyspace: Keyspace, keys: readonly QueuedKey[]) {
+  /**
+   * `excerptsOf` returns all that the reader needs of a collection. Freezing a large one instead
+   * would have its later changes duplicate all of its memory.
+   */
+  constructor(
+    keyspace: Keyspace,
+    keys: readonly QueuedKey[],
+    excerptsOf?: (collection: Collection) => Excerpts,
+  ) {
+    this.#excerptsOf = excerptsOf;
     this.#keyspace = keyspace;
     this.#databases = keyspace.databases.all;
     this.#left = keys.toReversed();
@@ -116,7 +143,7 @@ export class KeyQueue implements KeyObserver {
     const coldIds = new Map<Keys, number[]>();
     const values: ColdData[] = [];
     for (const key of this.#left.slice(0, -1).reverse()) {
-      if (key.frozen !== undefined) continue;
+      if (key.hasChanged) continue;
       const { keys } = key;
       const entry = keys.orders.entryInMemory(key);
       if (entry < 0) {
@@ -155,13 +182,21 @@ export class KeyQueue implements KeyObserver {
     // A large value in memory is shared, not copied.
     const isCopied = keys.blocks.isCold(entry) || keys.blocks.largeMemory(entry) === undefined;
     if (isCopied) this.#frozenBytes += keys.entries.valueLength(entry);
+    // Only this replica reads, so the command that changes the key must not pay for it.
+    this.#keyspace.budget.free(() => this.#keep(changing, keys, entry));
+  }
+
+  #keep(changing: Iterable<QueuedKey>, keys: Keys, entry: number): void {
+    const hasElements = keys.type(entry) !== stringType && !keys.blocks.isCold(entry);
+    const { collections } = this.#keyspace;
+    const excerpts = hasElements ? this.#excerptsOf?.(collections.at(keys, entry)) : undefined;
     let frozen: FrozenValue | undefined;
     for (const key of changing) {
-      key.load().frozen ??= frozen;
-      // Only this replica reads, so the command that changes the key must not pay for it.
-      this.#keyspace.budget.free(() => {
+      if (excerpts !== undefined) key.keepExcerpts(excerpts);
+      else {
+        key.load().frozen ??= frozen;
         frozen = key.freeze(this.#keyspace);
-      });
+      }
     }
   }
 

@@ -3,10 +3,12 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import type { Element, NumberRange } from '../../base/element.js';
+import { packElements, seekNumber, unpackElementAt } from '../../storage/disk/element-pack.js';
 import type { CollectionData } from './collection-data.js';
 import type { Collection, Size } from './collection-type.js';
+import type { IndexedElements } from './indexed-elements.js';
 import type { NamedElements } from './named-elements.js';
-import { PagedElements } from './paged/paged-elements.js';
+import { copiedBytesMax, PagedElements } from './paged/paged-elements.js';
 
 type Walkable = Pick<Collection, 'walk'>;
 
@@ -31,11 +33,11 @@ export function excerpts(
 ): Walkable[] | undefined {
   if (many === undefined || many.count <= wholeCountMax) return undefined;
   if (!owner.budget.features.coldMembers) return undefined;
-  const whole = many instanceof PagedElements ? undefined : many.copy();
   const excerptOf = (firstRank: number, count: number): Walkable => {
     const first = many.numberAt(firstRank);
     const end = many.numberAt(Math.min(many.count, firstRank + count) - 1) + 1;
-    const copy = many instanceof PagedElements ? many.copyBetween(first, end) : whole!;
+    const copy =
+      many instanceof PagedElements ? many.copyBetween(first, end) : copyBetween(many, first, end);
     return {
       walk: (from, onElement) =>
         copy.walk(Math.max(from, first), (element) => element.number < end && onElement(element)),
@@ -43,6 +45,29 @@ export function excerpts(
   };
   const chosen = Math.floor(place * Math.ceil(many.count / excerptCount));
   return [excerptOf(0, beginningCount), excerptOf(chosen * excerptCount, excerptCount)];
+}
+
+/** As `PagedElements.copyBetween`, for a collection that is in memory. */
+function copyBetween(many: IndexedElements, from: number, to: number): Walkable {
+  const elements: Element[] = [];
+  let byteLength = 0;
+  many.walk(from, (element) => {
+    if (element.number >= to) return false;
+    elements.push(element);
+    byteLength += element.name.length + (element.value?.length ?? 0);
+    return byteLength <= copiedBytesMax;
+  });
+  if (byteLength > copiedBytesMax) return many.copy();
+  const packed = packElements(elements);
+  return {
+    walk(first, onElement) {
+      for (let at = seekNumber(packed, 0, first); at < packed.length;) {
+        const element = unpackElementAt(packed, at);
+        if (!onElement(element)) return;
+        at = seekNumber(packed, at, element.number + 1);
+      }
+    },
+  };
 }
 
 /** As `Collection.measureFrom`. */

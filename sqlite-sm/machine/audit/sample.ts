@@ -1,15 +1,17 @@
 // The hashes of one sample (state-samples.ts). What they cover follows from the state alone, and
 // must not change without a new apply version, because archives store them.
 
+import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import type { Element } from '../../base/element.js';
 import type { NamedKey } from '../../base/named-key.js';
 import { stringType } from '../../base/type-codes.js';
 import type { Collection } from '../../keyspace/containers/collection-type.js';
-import { KeyQueue, QueuedKey } from '../../keyspace/key-queue.js';
+import { type Excerpts, KeyQueue, QueuedKey } from '../../keyspace/key-queue.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { valueInFileBytesMin } from '../../memory/entries.js';
+import { summedElementsMax } from '../../storage/disk/key-sums.js';
 import type { StoredValues } from './stored-values.js';
 
 /** Keys and elements of a sample, and their kibibytes. */
@@ -39,6 +41,8 @@ interface Walk {
   count: number;
   bytes: number;
 }
+
+type Parts = Pick<Walk, 'collection' | 'keep'>;
 
 export class Sample {
   /** The keys that it may still include. How many it does depends on their values. */
@@ -72,6 +76,7 @@ export class Sample {
     this.queue = new KeyQueue(
       keyspace,
       keys.filter((key) => key !== undefined),
+      (collection) => (hasMembers(collection) ? this.#excerptsOf(collection) : undefined),
     );
     this.#addRest(keyspace);
   }
@@ -88,9 +93,10 @@ export class Sample {
       if (key === undefined) break;
       if (key.frozen?.isReady === false) return false;
       const isLeftOut = key.type === stringType && key.isCold;
-      const value = isLeftOut ? undefined : key.value(this.#keyspace);
+      const { excerpts } = key;
+      const value = isLeftOut || excerpts ? undefined : key.value(this.#keyspace);
       if (this.#named.length > 0) this.#addVersions(this.#named.indexOf(key) + 1);
-      this.#stored?.add(key, value);
+      this.#stored?.add(key, excerpts?.[0] ?? value);
       queue.shift();
       this.#addKey(key, value);
     }
@@ -134,14 +140,14 @@ export class Sample {
     for (const key of this.#named.splice(0, count)) this.#heads.addNumbers(key?.version ?? 0);
   }
 
-  /** `value`: undefined for a string that is not in memory. */
+  /** `value`: undefined for a string that is not in memory, and for a key that has excerpts. */
   #addKey(key: QueuedKey, value: Buffer | Collection | undefined): void {
     this.#heads.addNumbers(key.id, key.version, key.type, key.expiryMs);
     this.#heads.add(key.name);
     this.#steps += 1;
+    if (key.excerpts !== undefined) return this.#addCollection(partsIn(key.excerpts));
     if (value !== undefined && !Buffer.isBuffer(value)) {
-      this.#walk = { ...this.#partsOf(value), next: Number.NEGATIVE_INFINITY, count: 0, bytes: 0 };
-      return this.#addBeginning(this.#walk);
+      return this.#addCollection(this.#partsOf(value));
     }
     const length = key.stringLength;
     this.#heads.addNumbers(length);
@@ -154,9 +160,18 @@ export class Sample {
     }
   }
 
-  #partsOf(value: Collection): Pick<Walk, 'collection' | 'keep'> {
-    const excerpts = value.excerpts?.(promptElementsMax, this.#place);
-    if (excerpts !== undefined) return { collection: excerpts[0]!, keep: () => excerpts[1]! };
+  #addCollection(parts: Parts): void {
+    this.#walk = { ...parts, next: Number.NEGATIVE_INFINITY, count: 0, bytes: 0 };
+    this.#addBeginning(this.#walk);
+  }
+
+  #excerptsOf(value: Collection): Excerpts {
+    return value.excerpts?.(Math.max(promptElementsMax, summedElementsMax), this.#place);
+  }
+
+  #partsOf(value: Collection): Parts {
+    const excerpts = this.#excerptsOf(value);
+    if (excerpts !== undefined) return partsIn(excerpts);
     const { collections } = this.#keyspace;
     const mayWait = (value.data.large?.coldBytes ?? 0) > 0;
     const collection = mayWait ? collections.freeze(value) : value;
@@ -196,6 +211,19 @@ export class Sample {
     this.#heads.add(bytes.subarray(-endsMax));
     return 2 * endsMax;
   }
+}
+
+/**
+ * The first excerpt of a hash, set or sorted set also has all that `StoredValues` sums. That of a
+ * stream would lack its consumer groups.
+ */
+function hasMembers({ data }: Collection): boolean {
+  return data.large?.pageableBytes !== undefined;
+}
+
+function partsIn([beginning, chosen]: NonNullable<Excerpts>): Parts {
+  assert(beginning !== undefined && chosen !== undefined, 'A collection has two excerpts');
+  return { collection: beginning, keep: () => chosen };
 }
 
 function stepsOfString(length: number): number {

@@ -20,6 +20,8 @@ const memoryBytesMax = 8 * 1024 * 1024;
 const elementBytesMax = 2 * 1024 * 1024;
 const changedFlags = valueChangedFlag | anyListedFlag;
 
+type Walkable = Pick<Collection, 'walk'>;
+
 export class StoredValues {
   /** Complete once `isSummed`. Undefined if too much would have to be summed in memory. */
   sum: number | undefined;
@@ -61,7 +63,7 @@ export class StoredValues {
   }
 
   /** `value`: undefined for a string that is not in memory. */
-  add(key: QueuedKey, value: Buffer | Collection | undefined): void {
+  add(key: QueuedKey, value: Buffer | Walkable | undefined): void {
     if (this.sum === undefined) return;
     const period = Math.ceil(key.stringLength / stringBytesPerSample);
     if (period > 1 && (this.#sampleNumber + key.id) % period !== 0) return;
@@ -73,12 +75,12 @@ export class StoredValues {
     this.sum = sum === undefined ? undefined : this.sum + sum;
   }
 
-  #isInFile({ keys, entry, frozen }: QueuedKey): boolean {
-    if (frozen !== undefined || this.#isSaving()) return false;
+  #isInFile({ keys, entry, hasChanged }: QueuedKey): boolean {
+    if (hasChanged || this.#isSaving()) return false;
     return (keys.entries.info(entry) & (inFileFlag | changedFlags)) === inFileFlag;
   }
 
-  #sumOf(ofName: number, contents: Buffer | Collection): number | undefined {
+  #sumOf(ofName: number, contents: Buffer | Walkable): number | undefined {
     if (Buffer.isBuffer(contents)) {
       this.#memoryBytes += contents.length;
       return this.#memoryBytes > memoryBytesMax ? undefined : addToSum(ofName, contents);

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import { SlicedRead, type StateSample } from '../../../sqlite-sm/index.js';
 import { ColdMiss, compareKeysArgs, type QuickSample } from '../../../sqlite-sm/internal.js';
+import { IndexedElements } from '../../../sqlite-sm/keyspace/containers/indexed-elements.js';
+import { PagedElements } from '../../../sqlite-sm/keyspace/containers/paged/paged-elements.js';
 import {
   encodeBatch,
   removeDirectories,
@@ -97,6 +100,29 @@ describe('Samples and digests of cold data', () => {
       });
     }
   }
+
+  it('samples a large set that changes during the fetch, and copies only parts of it', () => {
+    const members = Array.from({ length: 40_000 }, (_, at) => `member:${at}`);
+    const named = ['hash:0', 'set'].map((name) => ({ db: 0, name: toBuffer(name) }));
+    const copies = [IndexedElements, PagedElements].map((it) => mock.method(it.prototype, 'copy'));
+    try {
+      const [expected, samples] = [samplesOf(hot), samplesOf(cold)];
+      for (const each of [hot, cold]) each.run('SADD', 'set', ...members);
+      // A command that adds so many takes a checkpoint for its undo.
+      for (const copy of copies) copy.mock.resetCalls();
+      for (const each of [hot, cold]) each.run(...compareKeysArgs(named));
+      assert.equal(cold.run('SREM', 'set', 'member:7', 'member:30000'), 2);
+      for (const each of [hot, cold]) finish(each);
+      assert.equal(typeof expected[0]?.stored, 'number');
+      assert.deepEqual(samples, expected);
+      assert.deepEqual(
+        copies.map((copy) => copy.mock.callCount()),
+        [0, 0],
+      );
+    } finally {
+      mock.restoreAll();
+    }
+  });
 
   it('gives up a sample at a flush, and takes the next', () => {
     const samples = samplesOf(cold);

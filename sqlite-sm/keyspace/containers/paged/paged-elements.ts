@@ -30,8 +30,8 @@ const slice = { count: 512, bytes: 512 * 1024 };
 const hotOverheadBytes = 28;
 /** The checksum of a block takes about as long as evicting so many elements. */
 const checksumCost = 8;
-/** Copying more takes longer than sharing all memory. */
-const copiedBytesMax = 4 * 1024 * 1024;
+/** Copying more would make clients wait. A sample then shares all memory of the collection. */
+export const copiedBytesMax = 16 * 1024 * 1024;
 const sampledNames = 64;
 const noSummary = Buffer.alloc(0);
 
