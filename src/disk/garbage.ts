@@ -1,7 +1,7 @@
 // The garbage collection of the server's threads.
 
 import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
+import vm from 'node:vm';
 
 /** Workers keep few objects, and the default young generation would take up to 48 MiB each. */
 export const workerLimits = { maxYoungGenerationSizeMb: 6 };
@@ -13,6 +13,30 @@ let gc: Collect | undefined;
 /** A full collection of the calling thread's heap. */
 export function collectGarbage(): void {
   collector()();
+}
+
+/**
+ * As `collectGarbage`, with incremental marking. That takes longer, but pauses the thread for about
+ * a tenth of the time. Node.js has no call for it, but V8 does this to measure its heap.
+ */
+export async function collectGarbageGradually(): Promise<void> {
+  try {
+    await withoutWarnings(() => vm.measureMemory({ execution: 'eager' }));
+  } catch {
+    // The function is experimental, so a later Node.js may lack it.
+    collectGarbage();
+  }
+}
+
+/** The warning of an experimental function would be a line of plain text in the JSON log. */
+function withoutWarnings<Result>(work: () => Result): Result {
+  const { emitWarning } = process;
+  process.emitWarning = () => {};
+  try {
+    return work();
+  } finally {
+    process.emitWarning = emitWarning;
+  }
 }
 
 /** Frees new buffers, of which V8 would gather tens of megabytes in each thread. */
@@ -36,7 +60,7 @@ function collector(): Collect {
   if (gc === undefined) {
     // Only contexts that are made after the flag is set have the function.
     setFlagsFromString('--expose-gc');
-    gc = runInNewContext('gc') as Collect;
+    gc = vm.runInNewContext('gc') as Collect;
   }
   return gc;
 }

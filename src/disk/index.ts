@@ -21,7 +21,7 @@ export {
   unlessHidden,
   writeFileDurably,
 } from './files.js';
-export { collectGarbage } from './garbage.js';
+export { collectGarbage, collectGarbageGradually } from './garbage.js';
 export { mountId } from './mount-id.js';
 export { makeScratch, type Scratch } from './scratch.js';
 export { uncachedFiles } from './uncached-files.js';

@@ -5,9 +5,11 @@
 // milliseconds, so there is one only
 //
 // - when the process is close to its memory limit
-// - when the data nears or exceeds `value-memory`, and the process has grown to twice that
 // - when it is idle and has grown by more than its data
 // - when much of its data was deleted
+//
+// A server whose data nears or exceeds `value-memory` needs one every few seconds under load. It
+// collects gradually, whenever the process has grown far beyond that memory.
 
 import type { Timers } from '../../raft/internal.js';
 import type { MemoryShares } from '../options/index.js';
@@ -25,6 +27,8 @@ export interface MemoryReleaseOptions {
   /** The memory for values, if the data takes more than half of it. */
   readonly exceededValueBytes: () => number | undefined;
   readonly collectGarbage: () => void;
+  /** It takes longer, and pauses the server much less. */
+  readonly collectGradually: (done: () => void) => void;
   /** Makes the allocator return its free pages. */
   readonly trim: () => void;
 }
@@ -54,7 +58,9 @@ const bytesPerMsMax = MiB;
 const checkMsMin = 5;
 /** Above the threshold, the process may grow by this share of it between two collections. */
 const regrowthShare = 1 / 8;
-const evictingRegrowthShare = 1 / 12;
+const evictingRegrowthShare = 1 / 16;
+/** Buffers, threads and the allocator need about so much for each byte of values. */
+const overheadShare = 3 / 4;
 /** A busy server needs this much besides its values, however few they are. */
 const busyOverheadBytes = 224 * MiB;
 
@@ -69,6 +75,7 @@ export class MemoryRelease {
   #passesLeft = 0;
   #idlePeriods = 0;
   #isTrimDue = false;
+  #isCollecting = false;
   #isOverheadDue = false;
   #restUntilMs = 0;
   #periodStartMs = 0;
@@ -94,9 +101,10 @@ export class MemoryRelease {
     const isNearLimit = collectAtBytes === this.#options.shares.collectAtBytes;
     const regrowthBytes = collectAtBytes * (isNearLimit ? regrowthShare : evictingRegrowthShare);
     const freeBytes = Math.max(collectAtBytes, this.#leastBytes + regrowthBytes) - bytes;
-    if (freeBytes <= 0) {
+    if (freeBytes <= 0 && (isNearLimit || !this.#isCollecting)) {
       this.#leastBytes = bytes;
-      this.#collect();
+      if (isNearLimit) this.#collect();
+      else this.#collectGradually();
     } else if (monotonicMs() - this.#periodStartMs >= passMs) this.#endPeriod(bytes);
     const waitMs = Math.min(Math.max(freeBytes / bytesPerMsMax, checkMsMin), passMs);
     timers.after(Math.ceil(waitMs), () => this.#check());
@@ -105,7 +113,7 @@ export class MemoryRelease {
   /** Each evicted collection is garbage, of which V8 would gather hundreds of megabytes. */
   #collectAtBytes(): number {
     const valueBytes = this.#options.exceededValueBytes() ?? Number.POSITIVE_INFINITY;
-    const withOverhead = valueBytes + Math.max(valueBytes, busyOverheadBytes);
+    const withOverhead = valueBytes + Math.max(overheadShare * valueBytes, busyOverheadBytes);
     return Math.min(this.#options.shares.collectAtBytes, withOverhead);
   }
 
@@ -150,5 +158,13 @@ export class MemoryRelease {
   #collect(): void {
     this.#options.collectGarbage();
     this.#isTrimDue = true;
+  }
+
+  #collectGradually(): void {
+    this.#isCollecting = true;
+    this.#options.collectGradually(() => {
+      this.#isCollecting = false;
+      this.#isTrimDue = true;
+    });
   }
 }

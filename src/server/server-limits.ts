@@ -3,7 +3,12 @@
 import { availableParallelism } from 'node:os';
 import { nodeClock, nodeDescriptors, nodeTimers } from '../../raft/internal.js';
 import { trimAllocator } from '../../sqlite-sm/internal.js';
-import { availableMemoryBytes, cgroupCores, collectGarbage } from '../disk/index.js';
+import {
+  availableMemoryBytes,
+  cgroupCores,
+  collectGarbage,
+  collectGarbageGradually,
+} from '../disk/index.js';
 import { type Logger, memoryBudget } from '../group/index.js';
 import { memoryShares, memorySharesOf, type ServerOptions } from '../options/index.js';
 import { MemoryRelease } from './memory-release.js';
@@ -52,7 +57,10 @@ export function limitMemory(
 }
 
 /** For this process. It runs until the process exits. */
-export function startMemoryRelease(log: Logger, collectInWorkers: () => void): void {
+export function startMemoryRelease(
+  log: Logger,
+  collectInWorkers: (isGradual: boolean) => void,
+): void {
   let obstacle: string | undefined;
   new MemoryRelease({
     timers: nodeTimers,
@@ -71,8 +79,12 @@ export function startMemoryRelease(log: Logger, collectInWorkers: () => void): v
       return 2 * dataBytes > limitBytes ? Math.max(limitBytes, neededBytes) : undefined;
     },
     collectGarbage: () => {
-      collectInWorkers();
+      collectInWorkers(false);
       collectGarbage();
+    },
+    collectGradually: (done) => {
+      collectInWorkers(true);
+      void collectGarbageGradually().then(done);
     },
     trim: () => {
       if (obstacle !== undefined) return;

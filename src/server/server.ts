@@ -348,8 +348,8 @@ export class Server {
     return [{ busyMs, groups, sockets: 0 }, ...(this.#threads?.workerLoads ?? [])];
   }
 
-  collectWorkerGarbage(): void {
-    this.#threads?.collectGarbage();
+  collectWorkerGarbage(isGradual: boolean): void {
+    this.#threads?.collectGarbage(isGradual);
   }
 
   #hostReplicas(): HostedReplicas {

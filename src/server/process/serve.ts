@@ -21,7 +21,7 @@ export async function serve(options: ServerOptions): Promise<Server> {
   const manager = new ServiceManager((text) => log.warn(text));
   manager.starting();
   let server: Server;
-  startMemoryRelease(log, () => server?.collectWorkerGarbage());
+  startMemoryRelease(log, (isGradual) => server?.collectWorkerGarbage(isGradual));
   try {
     server = await Server.start(options, log, (error) =>
       die(log, error, `exiting: ${error.message}`),

@@ -99,7 +99,7 @@ export interface ReplicaStatus
 /** Served by a worker. */
 export interface WorkerCalls {
   ping(): void;
-  collectGarbage(): void;
+  collectGarbage(isGradual: boolean): void;
   /** Called once, before any of `ReplicaCalls` and `ServiceClientCalls`. */
   hostReplicas(): Promise<void>;
 }

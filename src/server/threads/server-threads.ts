@@ -127,9 +127,9 @@ export class ServerThreads {
     nodeTimers.after(hungMs, () => nodeTimers.every(statusMs, check));
   }
 
-  collectGarbage(): void {
+  collectGarbage(isGradual: boolean): void {
     for (const { calls, isBlocked } of this.#workers) {
-      if (!isBlocked) calls.to<WorkerCalls>().notify('collectGarbage');
+      if (!isBlocked) calls.to<WorkerCalls>().notify('collectGarbage', isGradual);
     }
   }
 

@@ -2,7 +2,7 @@
 
 import { parentPort, workerData } from 'node:worker_threads';
 import { nodeTimers } from '../../../raft/internal.js';
-import { collectGarbage } from '../../disk/index.js';
+import { collectGarbage, collectGarbageGradually } from '../../disk/index.js';
 import { Calls, Channel, SharedState } from '../../threads/index.js';
 import { takePoolShare } from '../thread-pool.js';
 import { keepAlive } from './keep-alive.js';
@@ -23,7 +23,7 @@ const calls = new Calls(channel);
 takePoolShare(state.values.threads);
 calls.serve<WorkerCalls>({
   ping: () => {},
-  collectGarbage,
+  collectGarbage: (isGradual) => (isGradual ? void collectGarbageGradually() : collectGarbage()),
   async hostReplicas() {
     // This is most of the server's code, which a thread without replicas never loads.
     const { hostReplicas } = await import('./host-replicas.js');

@@ -13,6 +13,7 @@ class Process {
   isBusy = false;
   hasColdData = false;
   collections = 0;
+  gradualCollections = 0;
   peak = 0;
   #collected = 0;
   #nowMs = 0;
@@ -38,6 +39,12 @@ class Process {
         this.#collected += this.garbage;
         this.garbage = 0;
       },
+      collectGradually: (done) => {
+        this.gradualCollections++;
+        this.#collected += this.garbage;
+        this.garbage = 0;
+        done();
+      },
       trim: () => {
         this.#collected = 0;
       },
@@ -60,16 +67,18 @@ class Process {
 }
 
 describe('Unused memory', () => {
-  it('is collected at twice the memory for values, while the data does not fit into it', () => {
+  it('is collected gradually at 1.75 times the memory for values, if the data does not fit', () => {
     // A small server needs more than that.
     for (const [data, peak] of [
-      [250, 500],
+      [400, 700],
       [100, 324],
     ] as const) {
       const process = Object.assign(new Process(), { data, rate: 0.03, isBusy: true });
       process.hasColdData = true;
       process.run(30);
       assert(Math.abs(process.peak - peak) < 10, `${process.peak} MiB`);
+      assert(process.gradualCollections > 0);
+      assert.equal(process.collections, 0);
     }
   });
 
