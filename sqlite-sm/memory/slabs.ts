@@ -78,6 +78,8 @@ export interface SlabsOptions {
   readonly firstSlabBlocks: number;
   /** How many times as long as the last one the next is, until they are whole. */
   readonly growth: number;
+  /** @internal The length of a whole slab, if that is less than a megabyte. */
+  readonly wholeBytes?: number;
   /** The last slab of a size stays when it is empty: its next block is soon wanted. */
   readonly keepsLast: boolean;
 }
@@ -235,7 +237,9 @@ export class Slabs {
       candidates.push(number);
     }
     if (slab.blockCount > 0 || (candidates.length === 1 && this.#options.keepsLast)) return;
-    this.#nextSlabBytes[slab.sizeClass] = slab.bytes.length;
+    // Otherwise a size whose only block comes and goes would make a megabyte of garbage each time.
+    const wasTooLong = 2 * slab.unusedAt <= slab.bytes.length;
+    this.#nextSlabBytes[slab.sizeClass] = wasTooLong ? 2 * slab.unusedAt : slab.bytes.length;
     candidates.splice(candidates.indexOf(number), 1);
     this.#slabs[number] = undefined;
     this.#freeSlabNumbers.push(number);
@@ -299,10 +303,10 @@ export class Slabs {
     // before.
     if (number >= slabCountMax) throw new RangeError('Array buffer allocation failed: 32 GiB');
     const blockBytes = blockBytesOf(sizeClass);
-    const { firstSlabBytes, firstSlabBlocks, growth } = this.#options;
+    const { firstSlabBytes, firstSlabBlocks, growth, wholeBytes = slabBytes } = this.#options;
     const firstBytes = Math.max(firstSlabBytes, firstSlabBlocks * blockBytes);
     const byteLength = this.#nextSlabBytes[sizeClass] ?? firstBytes;
-    this.#nextSlabBytes[sizeClass] = Math.min(slabBytes, growth * byteLength);
+    this.#nextSlabBytes[sizeClass] = Math.min(wholeBytes, growth * byteLength);
     const memory = new ArrayBuffer(byteLength);
     this.#slabs[number] = {
       bytes: Buffer.from(memory),

@@ -95,6 +95,11 @@ export class SortedEntries {
     return this.#length;
   }
 
+  /** @internal About how many entries its arrays have room for. */
+  get capacity(): number {
+    return Math.max(this.#length, (this.#runs.length - 1) * entriesMax);
+  }
+
   /** The first in the order. */
   get first(): number | undefined {
     return this.#runs[0]?.entries[0];

@@ -101,9 +101,11 @@ export class SortedRows {
     const count = this.#unpack(run, 0) + 1;
     unpacked.copyWithin((at + 1) * columnsMax, at * columnsMax, (count - 1) * columnsMax);
     unpacked.set(row, at * columnsMax);
-    const half = count > rowsMax ? rowsMax / 2 : count;
-    this.#pack(run, 0, half);
-    if (half < count) this.#addRun(number + 1, half, count);
+    // Not in the middle. With random rows, all runs would then outgrow their blocks at about the
+    // same time. None could use the block that another has left, and all of them would be garbage.
+    const end = count > rowsMax ? rowsMax / 4 + (at >>> 1) : count;
+    this.#pack(run, 0, end);
+    if (end < count) this.#addRun(number + 1, end, count);
   }
 
   /** The row with these first two columns must exist. */

@@ -131,13 +131,20 @@ const regrowthBytes = 16 * 1024 * 1024;
  * Changed elements are in memory twice, the second time as rows. When memory is full, they are
  * written back in batches of this share of the limit.
  */
-const batchShare = 1 / 32;
+const batchShare = 1 / 64;
 const batchBytesMin = 6 * 1024 * 1024;
 /**
  * With so many batches beyond the limit, new writes wait for a write-back. With more, so do
  * committed entries, because a follower cannot hold back the clients.
  */
 export const excessBatchesMax = { forWrites: 4, forEntries: 6 };
+/**
+ * While collections grow, so many bytes of their rows are written back at once, even if memory is
+ * free. Waiting would save no work for new elements, and a bulk load would keep them twice.
+ */
+const growthBatchBytes = 16 * 1024 * 1024;
+/** With less growth, the rows mostly replace others, and a later write-back can merge them. */
+const growthPerRowByte = 1 / 4;
 /** A start after a crash reads the collections whose ranges were not stored yet. */
 const unsavedRangesMax = 256;
 /** Smaller write-backs would rewrite the same pages of the keys again and again. */
@@ -163,6 +170,8 @@ export class ValueMemory {
   #leavableValueBytes = 0;
   /** At a start, by database: the entries before these were offered for eviction. */
   #loadCursors: { values: number; keys: number }[] = [];
+  /** The size of the data when the rows for this write-back began to gather. */
+  #batchStart = { writeBack: -1, dataBytes: 0 };
   /** Set by `distrustFile`. */
   #mayLeave: ((keys: Keys, entry: number) => boolean) | undefined;
 
@@ -304,6 +313,8 @@ export class ValueMemory {
 
   get #isBatchDue(): boolean {
     const { byteLength } = this.#options.elements();
+    const grownBytes = this.#use.dataBytes - this.#batchStart.dataBytes;
+    if (byteLength > growthBatchBytes && grownBytes > growthPerRowByte * byteLength) return true;
     return byteLength > this.#batchBytes && byteLength > this.freeBytes - this.#batchBytes;
   }
 
@@ -343,10 +354,14 @@ export class ValueMemory {
       coldBytes += keys.coldBytes;
       this.#leavableLargeBytes += keys.leavableLargeBytes + keys.leavableMemberBytes;
       this.#leavableValueBytes += keys.leavableValueBytes;
-      use.usedBytes += keys.usedBytes;
+      use.usedBytes += keys.usedBytes + uncountedBytesOf(keys);
       use.neededBytes += keys.neededBytes;
       use.dataBytes += keys.dataBytes;
       use.volatileCount += keys.orders.volatileCount;
+    }
+    const writeBack = this.#options.elements().nextWriteBack;
+    if (writeBack !== this.#batchStart.writeBack) {
+      this.#batchStart = { writeBack, dataBytes: use.dataBytes };
     }
     this.#tell(use, coldBytes);
   }
@@ -422,6 +437,17 @@ export class ValueMemory {
     this.#db = (this.#db + 1) % databases.length;
     return this.#db === 0;
   }
+}
+
+/**
+ * Lists of fingerprints take about a quarter more than their blocks: objects, free blocks and gaps
+ * in the allocator. Data that can leave memory makes room for that. It is not counted as needed,
+ * because no write should be refused for an estimate.
+ */
+function uncountedBytesOf(keys: Keys): number {
+  if (keys.paging.cold.count === 0 && keys.large.pagedCount === 0) return 0;
+  const { usedBytes, neededBytes } = keys;
+  return Math.floor(Math.min(neededBytes / 4, usedBytes - neededBytes));
 }
 
 function isPartlyCold(keys: Keys, entry: number): boolean {

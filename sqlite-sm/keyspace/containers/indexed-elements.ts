@@ -29,6 +29,8 @@ import { Addition, RangeRemoval, Removal, Replacement } from './element-steps.js
 import { detailBytes, ElementStore } from './element-store.js';
 import type { PackedLayout } from './packed-elements.js';
 
+/** An element and its detail. */
+const rankBytes = 4 + detailBytes;
 /** Elements that `visitRanks` reads together. */
 const fetchedTogether = 64;
 /** Looking at so many elements takes less time than finding one element in the order of all. */
@@ -113,6 +115,12 @@ export class IndexedElements implements Large {
   get usedBytes(): number {
     const ranked = this.#ranks?.length ?? 0;
     return this.#store.usedBytes + detailBytes * ranked;
+  }
+
+  /** @internal What the ranks take beyond `usedBytes`, because their arrays are partly empty. */
+  get spareRankBytes(): number {
+    const ranks = this.#ranks;
+    return ranks === undefined ? 0 : rankBytes * ranks.capacity - detailBytes * ranks.length;
   }
 
   /** @internal */

@@ -33,7 +33,14 @@ interface Lists {
   byteLength: number;
 }
 
-const slabsOptions = { firstSlabBytes: 1024, firstSlabBlocks: 2, growth: 2, keepsLast: false };
+/** Blocks of some thirty sizes are in use, and the last slab of each is partly empty. */
+const slabsOptions = {
+  firstSlabBytes: 1024,
+  firstSlabBlocks: 2,
+  growth: 2,
+  wholeBytes: 256 * 1024,
+  keepsLast: false,
+};
 /** Passing so many rows takes about as long as finding and removing one. */
 const passedWhileOneIsRemoved = 8;
 /** For `Budget.noteWork`. */

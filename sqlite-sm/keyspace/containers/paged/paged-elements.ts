@@ -147,7 +147,8 @@ export class PagedElements implements Large {
   }
 
   get pageableBytes(): number {
-    return this.#young.usedBytes + (this.#old?.elements.usedBytes ?? 0);
+    const bytesOf = (part?: IndexedElements) => (part ? part.usedBytes + part.spareRankBytes : 0);
+    return bytesOf(this.#young) + bytesOf(this.#old?.elements);
   }
 
   get coldBytes(): number {
