@@ -8,9 +8,13 @@ import { Failure } from '../../cluster-scripts/failure.js';
 import { makeDirectory } from '../directory.js';
 import { describeMachine } from '../machine.js';
 import { documents, stream } from './collections.js';
+import { equalScores } from './equal-scores.js';
+import { expiry } from './expiry.js';
 import { inMemory } from './in-memory.js';
+import { loading } from './loading.js';
 import { members } from './members.js';
 import { queue } from './queue.js';
+import { replicas } from './replicas.js';
 import { Results, type Run } from './run.js';
 import type { Store } from './server.js';
 import { smallKeys } from './small-keys.js';
@@ -31,6 +35,10 @@ const rows: Record<string, (run: Run) => Promise<void>> = {
   queue: forEachStore(queue),
   'small-keys': forEachStore(smallKeys),
   members: forEachStore(members),
+  'equal-scores': forEachStore(equalScores),
+  expiry: forEachStore(expiry),
+  replicas: forEachStore(replicas),
+  loading: forEachStore(loading),
   snapshot: forEachStore(snapshot),
   mixed,
   'in-memory': inMemory,
@@ -51,6 +59,7 @@ const args = await yargs(hideBin(process.argv))
     seconds: { type: 'number', describe: 'Duration of a load' },
     rounds: { type: 'number', default: 1, describe: 'The table has the medians of the rounds' },
     'cloud-disk': { type: 'boolean', default: false, describe: 'Slow the disk of single servers' },
+    'large-commands': { type: 'boolean', default: false, describe: 'Also HGETALL, KEYS and so on' },
     keep: { type: 'string', requiresArg: true, describe: 'Keep and reuse the strings there' },
     port: { type: 'number', default: 7500, describe: 'The first of about 400 ports' },
   })
@@ -70,6 +79,7 @@ const run: Run = {
   memoryMiB: args.memory,
   seconds: args.seconds,
   hasCloudDisk: args.cloudDisk,
+  hasLargeCommands: args.largeCommands,
   directory,
   keptDirectory: resolve(args.keep ?? directory),
   results: new Results(),

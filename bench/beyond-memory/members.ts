@@ -5,12 +5,24 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { Random } from '../load/random.js';
 import { besideHotGets, setHotKey } from './hot-gets.js';
+import { runLargeCommands } from './large-commands.js';
 import { addMembers, memberRequests } from './requests.js';
 import type { Run } from './run.js';
 import { Server, type Store } from './server.js';
 
 const fullMembers = 5_000_000;
 const membersPerCommand = 100;
+const largeCommands = [
+  'HGETALL hash',
+  'SMEMBERS set',
+  'SORT set ALPHA LIMIT 0 10',
+  'ZUNIONSTORE result 2 zset set',
+  'ZINTERSTORE result 2 zset set',
+  'SINTERCARD 2 set set',
+  'DUMP hash',
+  'COPY hash copy',
+  'DEL hash copy set zset',
+];
 
 /** Fills the server, starts it again after a reboot, and then reads and changes random members. */
 export async function members(run: Run, store: Store): Promise<void> {
@@ -32,7 +44,8 @@ export async function members(run: Run, store: Store): Promise<void> {
     await server.untilIdle();
     report({ 'filling, peak memory, MB': server.peakMemoryBytes / 1e6 });
     if (store.kind !== 'holt') return;
-    report({ 'needed memory, MB': (await server.memoryField('value_memory_needed')) / 1e6 });
+    const neededBytes = await server.infoField('memory', 'value_memory_needed');
+    report({ 'needed memory, MB': neededBytes / 1e6 });
   });
   await server.reboot();
   const beganMs = performance.now();
@@ -50,6 +63,7 @@ export async function members(run: Run, store: Store): Promise<void> {
     }
     await server.untilIdle();
     report({ 'since the start, peak memory, MB': server.peakMemoryBytes / 1e6 });
+    if (run.hasLargeCommands) await runLargeCommands(server, largeCommands, report);
   });
   fs.rmSync(server.directory, { recursive: true });
 }

@@ -3,13 +3,21 @@
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { besideHotGets, setHotKey } from './hot-gets.js';
+import { runLargeCommands } from './large-commands.js';
 import { type Load, runLoad } from './load.js';
 import { command, popJob, pushJob } from './requests.js';
 import type { Run } from './run.js';
-import { Server, type Store } from './server.js';
+import { Server, type ServerSetup, type Store } from './server.js';
 
 const fullJobs = 4_000_000;
 const pipeline = 100;
+const largeCommands = [
+  'LRANGE queue 0 -1',
+  'LREM queue 0 missing',
+  'SORT queue ALPHA LIMIT 0 10',
+  'COPY queue copy',
+  'DEL queue',
+];
 
 /** Fills the list, starts again after a reboot, and drains it. */
 export async function queue(run: Run, store: Store): Promise<void> {
@@ -26,6 +34,7 @@ export async function queue(run: Run, store: Store): Promise<void> {
       'filling, peak memory, MB': server.peakMemoryBytes / 1e6,
     });
   });
+  if (run.hasLargeCommands) await measureLargeCommands(run, store, server, setup);
   await server.reboot();
   const beganMs = performance.now();
   const coldRate = await server.run(setup, async () => {
@@ -45,6 +54,16 @@ export async function queue(run: Run, store: Store): Promise<void> {
   fs.rmSync(server.directory, { recursive: true });
   const hotRate = await drainInMemory(run, store, Math.ceil(jobs / 4));
   run.results.add(store, 'queue', { 'rate of draining ÷ in memory': coldRate / hotRate });
+}
+
+/** On a copy of the server's directory, so that the list can be deleted. */
+async function measureLargeCommands(run: Run, store: Store, filled: Server, setup: ServerSetup) {
+  const directory = join(run.directory, 'copy');
+  fs.cpSync(filled.directory, directory, { recursive: true });
+  const server = new Server(store, directory);
+  const report = (figures: Record<string, number>) => run.results.add(store, 'queue', figures);
+  await server.run(setup, () => runLargeCommands(server, largeCommands, report));
+  fs.rmSync(directory, { recursive: true });
 }
 
 /** Returns the jobs per second at a server with plenty of memory. */

@@ -10,6 +10,7 @@ export const valueBytes = 4096;
 export const documentBytes = 100_000;
 export const entryBytes = 1000;
 export const jobBytes = 1024;
+export const smallBytes = 72;
 
 const offsets = 2 ** 26;
 const zeros = Buffer.alloc(16);
@@ -49,13 +50,22 @@ export function set(number: number, version = number, length = valueBytes): Exch
   return { request: [head, randomBytes(version, length - keyBytes), '\r\n'], reply: ok };
 }
 
-/** As `set`, for a key that expires after a day. */
-export function setExpiring(number: number, version: number, length: number): Exchange {
+/** As `set`, with these options. */
+export function setWith(
+  options: readonly string[],
+  number: number,
+  version: number,
+  length: number,
+): Exchange {
   const [head, ...value] = set(number, version, length).request;
-  return {
-    request: [String(head).replace('*3', '*5'), ...value, bulk('EX'), bulk('86400')],
-    reply: ok,
-  };
+  const longerHead = String(head).replace('*3', `*${3 + options.length}`);
+  return { request: [longerHead, ...value, ...options.map(bulk)], reply: ok };
+}
+
+/** Every tenth of these keys expires after a day. */
+export function setSmall(number: number, version = number): Exchange {
+  if (number % 10 !== 0) return set(number, version, smallBytes);
+  return setWith(['EX', '86400'], number, version, smallBytes);
 }
 
 export function getMissing(number: number): Exchange {
@@ -145,6 +155,11 @@ export function addMembers(name: 'HSET' | 'SADD' | 'ZADD', first: number, count:
     if (name === 'HSET') list.push(fieldValueOf(number));
   }
   return command(list, `:${count}\r\n`);
+}
+
+export function addTiedMembers(first: number, count: number): Exchange {
+  const pairs = Array.from({ length: count }, (_, at) => ['0', memberOf(first + at)]);
+  return command(['ZADD', 'zset', ...pairs.flat()], `:${count}\r\n`);
 }
 
 export const memberRequests = {

@@ -12,6 +12,7 @@ export interface Run {
   readonly memoryMiB: number | undefined;
   readonly seconds: number | undefined;
   readonly hasCloudDisk: boolean;
+  readonly hasLargeCommands: boolean;
   /** Removed at the end. */
   readonly directory: string;
   /** Where the servers with strings are kept for later runs. */

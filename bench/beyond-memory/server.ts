@@ -36,6 +36,7 @@ export class Server {
   readonly port: number;
   readonly directory: string;
   /** Without mapped files, which are part of the page cache. */
+  memoryBytes = 0;
   peakMemoryBytes = 0;
   readonly #store: Store;
   #process: ChildProcess | undefined;
@@ -66,8 +67,8 @@ export class Server {
     this.#process = child;
     this.peakMemoryBytes = 0;
     const sampler = setInterval(() => {
-      const bytes = procField(child.pid!, 'status', 'RssAnon') * 1024;
-      this.peakMemoryBytes = Math.max(this.peakMemoryBytes, bytes);
+      this.memoryBytes = procField(child.pid!, 'status', 'RssAnon') * 1024;
+      this.peakMemoryBytes = Math.max(this.peakMemoryBytes, this.memoryBytes);
     }, 50);
     child.on('exit', () => clearInterval(sampler));
     try {
@@ -95,9 +96,8 @@ export class Server {
     return usageOf([this.#process!.pid!], before);
   }
 
-  /** A number of `INFO memory`. */
-  async memoryField(name: string): Promise<number> {
-    const text = String(await this.command('INFO', 'memory'));
+  async infoField(section: string, name: string): Promise<number> {
+    const text = String(await this.command('INFO', section));
     return Number(new RegExp(`^${name}:(\\d+)`, 'm').exec(text)?.[1]);
   }
 
