@@ -56,7 +56,7 @@ export interface AdmissionOptions {
   readonly feeds?: Pick<MachineFeeds, 'mayRefuse' | 'refusalOf'>;
   readonly cold?: Pick<
     SqliteStateMachine['coldForecast'],
-    'mayRefuse' | 'refusalOf' | 'refusalOfTransaction'
+    'hasColdKeys' | 'mayRefuse' | 'refusalOf' | 'refusalOfTransaction'
   >;
 }
 
@@ -148,8 +148,11 @@ export class Admission implements LocalReplica {
       const refusal = this.#feeds!.refusalOf(commandOf(call), call.db, plainArguments(call.args));
       if (refusal !== undefined) return refusal;
     }
-    const ofCold = this.#cold?.refusalOfTransaction(transaction.dataCommands);
-    if (ofCold !== undefined) return ofCold;
+    // Without cold data the commands need not be decoded.
+    if (this.#cold?.hasColdKeys === true) {
+      const refusal = this.#cold.refusalOfTransaction(transaction.dataCommands);
+      if (refusal !== undefined) return refusal;
+    }
     if (!this.isVersionInUse(featureVersions.pricedPatterns)) {
       for (const call of transaction.dataCommands) this.#pricePatterns(commandOf(call), call.args);
     }
