@@ -116,6 +116,7 @@ export class KeyPaging {
    * Evicts keys that only walks have loaded. Returns false if there are none that can leave now.
    */
   evictVisitors(limit = visitorsMax): boolean {
+    if (this.#visitors.length === 0) return false;
     const { entries } = this.#options;
     let count = 0;
     for (const { entry, id } of this.#visitors) {

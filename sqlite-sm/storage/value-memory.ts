@@ -120,6 +120,12 @@ const urgentShare = 1 / 16;
  * than this share of the memory.
  */
 const valueShareMin = 1 / 4;
+/**
+ * The pass of the last eviction, one that takes the marks of use, and one that could evict those
+ * values. What is still marked then is read all the time, as is a lock that clients poll, and would
+ * keep the passes going for ever.
+ */
+const fruitlessPassesMax = 3;
 /** Applied between two looks at the memory. Each entry counts for some bytes more than it has. */
 const lookBytes = 64 * 1024;
 const entryBytes = 1024;
@@ -163,6 +169,8 @@ export class ValueMemory {
   #entry = 0;
   /** In this pass a value was dropped, or was found that can be dropped in the next. */
   #needsAnotherPass = false;
+  /** The passes that have ended since something last left memory. */
+  #passesSinceEviction = 0;
   #cancel: (() => void) | undefined;
   /** The memory in use when a pass last found nothing to drop. */
   #stuckBytes = Number.NEGATIVE_INFINITY;
@@ -394,12 +402,16 @@ export class ValueMemory {
     const urgency = Math.min(1, excessShare / urgentShare);
     const endMs = clock.monotonicMs() + Math.max(sliceMs, urgency * urgentSliceMs);
     do {
+      const coldBytes = this.#coldBytes;
       const isPassDone = !this.#evictVisitors() && this.#goOn();
       this.#count();
+      if (this.#coldBytes > coldBytes) this.#passesSinceEviction = 0;
       if (!budget.isFull) return;
       if (!isPassDone) continue;
+      this.#passesSinceEviction += 1;
       // All remaining values have changed since the last write-back, or are needed.
-      if (!this.#needsAnotherPass) {
+      if (!this.#needsAnotherPass || this.#passesSinceEviction >= fruitlessPassesMax) {
+        this.#passesSinceEviction = 0;
         budget.reclaimers.delete(this.#reclaim);
         this.#stuckBytes = budget.usedBytes;
         return save();
@@ -419,12 +431,13 @@ export class ValueMemory {
     const keys = databases[this.#db] as Keys;
     const { end } = keys.entries;
     const evictsKeys = this.#evictsKeysOf(keys);
+    const evictsMembers = this.#evictsNames;
     for (let left = sliceEntries; left > 0 && this.#entry < end; left--, this.#entry++) {
       const entry = this.#entry;
       if (this.#mayLeave?.(keys, entry) === false) continue;
       const isCollection = keys.type(entry) > stringType;
       const { usedBytes, coldBytes } = keys.large;
-      if (!this.#evict(keys, entry, evictsKeys, this.#evictsNames)) continue;
+      if (!this.#evict(keys, entry, evictsKeys, evictsMembers)) continue;
       this.#needsAnotherPass = true;
       if (!isCollection) continue;
       const hasLeft = keys.blocks.isCold(entry) || keys.type(entry) === 0;
