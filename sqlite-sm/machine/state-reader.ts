@@ -104,6 +104,9 @@ export class StateReader {
     }
     sliced.isInTransaction = this.#isInTransaction;
     sliced.isNoTouch = isNoTouch;
+    // The names of cold keys can be many times as large as the memory, and KEYS collects them.
+    const isOfColdKeys = command.name === 'keys' && this.#state.keyspace.databases.hasColdNames;
+    if (isOfColdKeys) sliced.bytesLeft = Math.min(sliced.bytesLeft, this.coldMemoryMax);
     return sliced;
   }
 

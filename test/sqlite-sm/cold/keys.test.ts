@@ -71,6 +71,12 @@ describe('Keys whose names have left memory', () => {
     }
   });
 
+  it('are not all collected by KEYS if they do not fit into memory', () => {
+    cold.machine.reader.coldMemoryMax = 100_000;
+    assert.match(String(read('KEYS', '*').reply), /more time or memory/);
+    assert.equal((read('KEYS', 'key:1?').reply as string[]).length, 10);
+  });
+
   it('are counted, and take less than 20 bytes each', () => {
     assert.equal(read('DBSIZE').reply, count);
     assert(cold.memory.neededBytes < 20 * count, `${cold.memory.neededBytes / count} bytes`);
