@@ -7,16 +7,16 @@ import { runLargeCommands } from './large-commands.js';
 import { type Load, runLoad } from './load.js';
 import { command, popJob, pushJob } from './requests.js';
 import type { Run } from './run.js';
-import { Server, type ServerSetup, type Store } from './server.js';
+import { Server, type Store } from './server.js';
 
 const fullJobs = 4_000_000;
 const pipeline = 100;
+/** None of them changes the list. */
 const largeCommands = [
   'LRANGE queue 0 -1',
   'LREM queue 0 missing',
   'SORT queue ALPHA LIMIT 0 10',
   'COPY queue copy',
-  'DEL queue',
 ];
 
 /** Fills the list, starts again after a reboot, and drains it. */
@@ -33,8 +33,9 @@ export async function queue(run: Run, store: Store): Promise<void> {
       'filling, longest wait of a GET, ms': filling.longestGetMs,
       'filling, peak memory, MB': server.peakMemoryBytes / 1e6,
     });
+    const report = (figures: Record<string, number>) => run.results.add(store, 'queue', figures);
+    if (run.hasLargeCommands) await runLargeCommands(server, largeCommands, report);
   });
-  if (run.hasLargeCommands) await measureLargeCommands(run, store, server, setup);
   await server.reboot();
   const beganMs = performance.now();
   const coldRate = await server.run(setup, async () => {
@@ -54,16 +55,6 @@ export async function queue(run: Run, store: Store): Promise<void> {
   fs.rmSync(server.directory, { recursive: true });
   const hotRate = await drainInMemory(run, store, Math.ceil(jobs / 4));
   run.results.add(store, 'queue', { 'rate of draining ÷ in memory': coldRate / hotRate });
-}
-
-/** On a copy of the server's directory, so that the list can be deleted. */
-async function measureLargeCommands(run: Run, store: Store, filled: Server, setup: ServerSetup) {
-  const directory = join(run.directory, 'copy');
-  fs.cpSync(filled.directory, directory, { recursive: true });
-  const server = new Server(store, directory);
-  const report = (figures: Record<string, number>) => run.results.add(store, 'queue', figures);
-  await server.run(setup, () => runLargeCommands(server, largeCommands, report));
-  fs.rmSync(directory, { recursive: true });
 }
 
 /** Returns the jobs per second at a server with plenty of memory. */
