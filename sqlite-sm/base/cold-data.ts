@@ -176,5 +176,10 @@ export function coldByteLength(pieces: readonly ColdData[]): number {
   return pieces.reduce((sum, { byteLength }) => sum + byteLength, 0);
 }
 
+/** How many reads of the disk they take, roughly. */
+export function coldReadCount(pieces: readonly ColdData[]): number {
+  return pieces.reduce((sum, { rows }) => sum + (isKeyIds(rows) ? rows.keyIds.length : 1), 0);
+}
+
 /** Thrown by a copy without a key (`Large.copy`), when live.db has deleted rows that it needs. */
 export class CopyOutdated extends Error {}

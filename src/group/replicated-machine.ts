@@ -163,6 +163,11 @@ export class ReplicatedMachine implements StateMachine {
     return this.#machine.lastStamp;
   }
 
+  /** With more commands pending, reads would wait too long for their cold data to be fetched. */
+  get pendingBytesMax(): number {
+    return this.#prefetch.pendingBytesMax;
+  }
+
   get awaitsSnapshot(): boolean {
     return this.#machine.appliedIndex < this.#awaitedIndex;
   }

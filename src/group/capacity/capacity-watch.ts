@@ -30,6 +30,8 @@ export interface CapacityWatchOptions
     EvictionOptions['machine'] &
     FlowControlOptions['machine'];
   readonly topology: Pick<Topology, 'find' | 'voters'>;
+  /** As in `ReplicatedMachine`. */
+  readonly pendingBytesMax: () => number;
   /** As in `CapacityOptions`. */
   readonly handingOver: () => HandingOver;
   readonly versions: EvictionOptions['versions'];
@@ -67,7 +69,7 @@ export class CapacityWatch {
       keeper: own.keeper,
       budget: memoryBudget,
       shares: memoryShares,
-      pendingBytesMax: () => this.#eviction.pendingBytesMax,
+      pendingBytesMax: () => Math.min(this.#eviction.pendingBytesMax, options.pendingBytesMax()),
       serverOf: (replicaId) => topology.find(replicaId)?.serverNumber,
       clock: nodeClock,
       timers: nodeTimers,

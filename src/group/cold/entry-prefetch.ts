@@ -7,8 +7,13 @@
 // whether it has a long value, and which keys are due depends on the entries before.
 
 import type { CommittedEntry } from '../../../raft/internal.js';
-import { coldByteLength, type SqliteStateMachine } from '../../../sqlite-sm/internal.js';
+import {
+  coldByteLength,
+  coldReadCount,
+  type SqliteStateMachine,
+} from '../../../sqlite-sm/internal.js';
 import { memoryShares } from '../../options/index.js';
+import { FetchBacklog } from './fetch-backlog.js';
 
 type Machine = Pick<SqliteStateMachine, 'cold' | 'coldForecast' | 'appliedIndex'>;
 
@@ -28,6 +33,7 @@ const roundsMax = 16;
 export class EntryPrefetch {
   readonly #machine: Machine;
   readonly #onReady: () => void;
+  readonly #backlog = new FetchBacklog();
   /** In the order of the log. */
   readonly #fetches: Fetch[] = [];
   #examinedIndex = 0;
@@ -38,6 +44,11 @@ export class EntryPrefetch {
   constructor(machine: Machine, onReady: () => void) {
     this.#machine = machine;
     this.#onReady = onReady;
+  }
+
+  /** As in `FetchBacklog`. */
+  get pendingBytesMax(): number {
+    return this.#machine.cold.isFetchUseful ? this.#backlog.bytesMax : Infinity;
   }
 
   /** As `StateMachine.prepare`. */
@@ -90,9 +101,11 @@ export class EntryPrefetch {
 
   #examine({ index, kind, payload, stamp }: CommittedEntry): Fetch | undefined {
     const { cold, coldForecast } = this.#machine;
+    if (index > this.#examinedIndex) this.#backlog.onEntry(payload.length);
     this.#examinedIndex = Math.max(this.#examinedIndex, index);
     const needed = kind === 'command' ? coldForecast.ofRecords(payload, stamp) : [];
     if (needed.length === 0) return undefined;
+    this.#backlog.onFetch(coldReadCount(needed));
     const done = (): void => {
       fetch.isDone = true;
       this.#onReady();

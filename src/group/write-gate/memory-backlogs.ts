@@ -9,7 +9,10 @@ import type { Backlog } from './write-gate.js';
 export interface UnappliedOptions {
   readonly log: Pick<RaftNode, 'lagEntries' | 'pendingBytes'>;
   readonly shares: Readonly<Pick<MemoryShares, 'commandBytes'>>;
-  /** More pending commands could take the data beyond `maxmemory` before that shows. */
+  /**
+   * More pending commands could take the data beyond `maxmemory` before that shows, or would need
+   * too many cold reads.
+   */
   readonly pendingBytesMax: () => number;
 }
 

@@ -323,6 +323,7 @@ function withAdmission(parts: ReturnType<typeof withRaft>) {
     topology,
     versions,
     handingOver: () => served.handingOver,
+    pendingBytesMax: () => parts.replicated.pendingBytesMax,
     onOpen: () => gate.onSpace(),
     onKeyLimit: (limit) => gate.limitWrites(limit),
     endOlderLeases: () => parts.leases.endFor(snapshots.superseded),
