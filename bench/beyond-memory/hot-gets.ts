@@ -1,5 +1,6 @@
 // Measures how long a load makes others wait: one client reads a key that is in memory meanwhile.
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type Load, runLoad } from './load.js';
 import { command, getAnyVersion, set } from './requests.js';
 import type { Server } from './server.js';
@@ -9,6 +10,7 @@ const hotKey = 999_999_999_999;
 const hotValueBytes = 64;
 const hotGetsPerSecond = 200;
 const writesPerSecond = 20;
+const connectMs = 300;
 
 export async function setHotKey(server: Server): Promise<void> {
   const exchange = () => set(hotKey, 0, hotValueBytes);
@@ -34,7 +36,10 @@ export async function besideOthers<Result>(server: Server, work: () => Promise<R
   const end = new AbortController();
   const exchange = () => command(['SET', 'other', 'value'], '+OK\r\n');
   const [result, gets, sets] = await Promise.all([
-    work().finally(() => end.abort()),
+    // The others connect first, because a wait during that is not measured.
+    sleep(connectMs)
+      .then(work)
+      .finally(() => end.abort()),
     runLoad(server.port, hotGets(end.signal)),
     runLoad(server.port, { clients: 1, perSecond: writesPerSecond, ended: end.signal, exchange }),
   ]);
