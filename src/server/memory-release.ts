@@ -101,9 +101,10 @@ export class MemoryRelease {
     const isNearLimit = collectAtBytes === this.#options.shares.collectAtBytes;
     const regrowthBytes = collectAtBytes * (isNearLimit ? regrowthShare : evictingRegrowthShare);
     const freeBytes = Math.max(collectAtBytes, this.#leastBytes + regrowthBytes) - bytes;
-    if (freeBytes <= 0 && (isNearLimit || !this.#isCollecting)) {
+    if (freeBytes <= 0) {
       this.#leastBytes = bytes;
-      if (isNearLimit) this.#collect();
+      // If garbage comes faster than a gradual collection goes, that is finished at once.
+      if (isNearLimit || this.#isCollecting) this.#collect();
       else this.#collectGradually();
     } else if (monotonicMs() - this.#periodStartMs >= passMs) this.#endPeriod(bytes);
     const waitMs = Math.min(Math.max(freeBytes / bytesPerMsMax, checkMsMin), passMs);

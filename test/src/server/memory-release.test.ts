@@ -12,6 +12,7 @@ class Process {
   rate = 0;
   isBusy = false;
   hasColdData = false;
+  hasSlowCollector = false;
   collections = 0;
   gradualCollections = 0;
   peak = 0;
@@ -41,6 +42,7 @@ class Process {
       },
       collectGradually: (done) => {
         this.gradualCollections++;
+        if (this.hasSlowCollector) return;
         this.#collected += this.garbage;
         this.garbage = 0;
         done();
@@ -80,6 +82,13 @@ describe('Unused memory', () => {
       assert(process.gradualCollections > 0);
       assert.equal(process.collections, 0);
     }
+  });
+
+  it('is collected at once if it grows faster than a gradual collection goes', () => {
+    const process = Object.assign(new Process(), { data: 400, rate: 0.03, isBusy: true });
+    Object.assign(process, { hasColdData: true, hasSlowCollector: true });
+    process.run(30);
+    assert(process.peak < 750, `${process.peak} MiB`);
   });
 
   it('is returned when the server becomes idle, and an idle server is then left alone', () => {
