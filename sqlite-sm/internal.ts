@@ -9,6 +9,7 @@ export { isRefusedOnCopies } from './apply/sharding-risks/commands.js';
 export type { ShardingReason, ShardingRisk } from './apply/sharding-risks/risk.js';
 export { ChurnMap } from './base/churn-map.js';
 export { type ColdData, ColdMiss, coldByteLength, coldReadCount } from './base/cold-data.js';
+export { keyBytesMax, keyTooLong } from './base/key-limit.js';
 export { plainArguments } from './base/lazy-arguments.js';
 export { NameMap, NameSet } from './base/name-collections.js';
 export { idOfKey } from './base/named-key.js';

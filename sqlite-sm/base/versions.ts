@@ -200,6 +200,10 @@ export const featureVersions = {
    * sampled in excerpts.
    */
   coldMembers: 22,
+  /** A script may declare a key that is too long, if it does not use it. */
+  longDeclaredKeys: 22,
+  /** RESTORE reads what Valkey 9.2 and 10 write. */
+  valkey92Payloads: 22,
 } satisfies Record<string, number>;
 
 /**

@@ -8,7 +8,12 @@ import { Buffer } from 'node:buffer';
 import { errorReply } from '../../resp/internal.js';
 import { applyVersionMax, featureVersions } from '../base/versions.js';
 import { Crc64 } from './crc64.js';
-import { isRedis8Version, redis74Version, valkeyVersion } from './value-types.js';
+import {
+  isNewerValkeyVersion,
+  isRedis8Version,
+  redis74Version,
+  valkeyVersion,
+} from './value-types.js';
 
 const versionBytes = 2;
 const checksumBytes = 8;
@@ -47,10 +52,13 @@ export function payloadVersion(payload: Buffer): number {
 /** The lowest apply version at which a group accepts the payload's version of the format. */
 export function applyVersionOfPayload(payload: Buffer | undefined): number {
   if (payload === undefined || payload.length < versionBytes + checksumBytes) return 1;
-  return isRedis8Version(payloadVersion(payload)) ? featureVersions.redis8Payloads : 1;
+  const version = payloadVersion(payload);
+  if (isNewerValkeyVersion(version)) return featureVersions.valkey92Payloads;
+  return isRedis8Version(version) ? featureVersions.redis8Payloads : 1;
 }
 
 /** Whether files and payloads of this version can be read. */
 export function isKnownVersion(version: number): boolean {
-  return version <= redis74Version || isRedis8Version(version) || version === valkeyVersion;
+  const isOfValkey = version === valkeyVersion || isNewerValkeyVersion(version);
+  return isOfValkey || version <= redis74Version || isRedis8Version(version);
 }

@@ -1,7 +1,7 @@
 // The first byte of a value in RDB files and in payloads of DUMP: its type, and how it is packed.
 // https://github.com/redis/redis/blob/8.8.0/src/rdb.h
 
-import { MalformedRdbError } from './rdb-errors.js';
+import { MalformedRdbError, UnsupportedRdbError } from './rdb-errors.js';
 
 /** The version of the format in Redis 7.4 to 8.4. */
 export const redis74Version = 12;
@@ -10,6 +10,13 @@ const redis810Version = 15;
 
 /** The version of the format in Valkey 9, whose later versions count on from here. */
 export const valkeyVersion = 80;
+/** The version in Valkey 10. Valkey 9.2 writes 81. */
+const valkey10Version = 82;
+/** The types that these versions add. In files of Redis, their numbers are hashes. */
+const newerValkeyTypes = new Map([
+  [23, 'a path hash'],
+  [24, 'a set whose members expire'],
+]);
 
 /** Added to the types that the release candidates of Redis 7.4 have given otherwise than Valkey. */
 const ofCandidates = 256;
@@ -63,8 +70,23 @@ export function isRedis8Version(version: number): boolean {
   return version > redis74Version && version <= redis810Version;
 }
 
+/** Whether Valkey 9.2 or 10 writes this version. */
+export function isNewerValkeyVersion(version: number): boolean {
+  return version > valkeyVersion && version <= valkey10Version;
+}
+
+/** Says what a value of Valkey is, if Holt cannot store it. */
+export function unsupportedTypeOf(byte: number, version: number): string | undefined {
+  if (!isNewerValkeyVersion(version) || byte <= valueTypes.valkeyTimedHash) return undefined;
+  return newerValkeyTypes.get(byte) ?? `of the unknown type ${byte}`;
+}
+
 /** The type that a first byte means in a file or payload of this version of the format. */
 export function valueTypeOf(byte: number, version: number): number {
+  const unsupported = unsupportedTypeOf(byte, version);
+  if (unsupported !== undefined) {
+    throw new UnsupportedRdbError(`The value is ${unsupported}, which Holt cannot store`);
+  }
   if (byte >= valueTypes.streamWithProducers && !isRedis8Version(version)) {
     throw new MalformedRdbError(`There is no type ${byte} of values`);
   }

@@ -17,6 +17,7 @@ import {
 } from '../../resp/internal.js';
 import { databaseCount, shortages } from '../base/command-codec.js';
 import { parseInteger } from '../base/integers.js';
+import { isTooLongForKey, keyTooLong } from '../base/key-limit.js';
 import { callPrices, luaPrices, scriptPrices } from '../base/prices/scripts.js';
 import { stringType } from '../base/type-codes.js';
 import { featuresAt, featureVersions } from '../base/versions.js';
@@ -115,6 +116,8 @@ interface ScriptContext {
   readonly isReadonly: boolean;
   /** It says so in its first line. */
   readonly mayExceedMaxmemory: boolean;
+  /** Other scripts have always been able to use long keys that they compute, and still may. */
+  readonly declaresLongKey: boolean;
   /** Undefined: one who may do everything. */
   readonly user: LimitedUser | undefined;
   readonly onRefusal: (refusal: Refusal) => void;
@@ -302,6 +305,7 @@ export class ScriptCalls {
     if (shortage !== undefined) return shortage;
     if (command.isWrite) this.#hasWritten = true;
     const keys = commandKeys(command, args);
+    if (this.#context.declaresLongKey && keys.some(isTooLongForKey)) return keyTooLong;
     this.#budget.useKeys(keys);
     this.#context.observer?.onCall(command, args, keys);
     if (isDeclaredOnly && keys.length === 0) return undeclaredKey;

@@ -24,6 +24,7 @@ import {
 import { type ErrorReply, errorReply, type Reply } from '../../resp/internal.js';
 import { BeyondBudgetError } from '../base/budget.js';
 import { shortages } from '../base/command-codec.js';
+import { isTooLongForKey } from '../base/key-limit.js';
 import { luaPrices } from '../base/prices/scripts.js';
 import { seededRandom } from '../base/random-ranks.js';
 import type { Refusal } from '../keyspace/command-api/permissions.js';
@@ -264,6 +265,7 @@ export class ScriptRunner {
       budget,
       isReadonly,
       mayExceedMaxmemory,
+      declaresLongKey: keyspace.features.longDeclaredKeys && keys.some(isTooLongForKey),
       observer,
     });
     const chance = isRead ? random : sharedRandom(keyspace);

@@ -1,7 +1,6 @@
 // Errors that only a frontend gives. Those that groups give too are in `src/link/error-replies.ts`.
 
 import { errorReply, type Reply } from '../../resp/internal.js';
-import { limits } from '../options/index.js';
 
 export const notAuthenticated = errorReply('NOAUTH Authentication required.');
 export const userIsGoneReply = errorReply('NOPERM The user of this connection was removed');
@@ -12,9 +11,6 @@ export const notMemberReply = errorReply(
     'ask another one. `holt cluster status` shows who takes part',
 );
 export const saveInProgressReply = errorReply('ERR Background save already in progress');
-export const keyTooLong = errorReply(
-  `ERR key is longer than the limit of ${limits.keyBytesMax} bytes`,
-);
 
 /** What the user may do would be longer than the rest of the log. */
 export const tooManyRulesReply = errorReply(

@@ -32,6 +32,7 @@ import {
   findCommand,
   findSubcommand,
   isOfImporter,
+  keyTooLong,
   parseSlotCursor,
 } from '../../sqlite-sm/internal.js';
 import type { Route } from '../cluster/index.js';
@@ -52,7 +53,6 @@ import { mayFollowWrites, startBlocking } from './blocked/blocked-pops.js';
 import type { BlockedPopsOptions } from './blocked/key-queue.js';
 import { auditBulkCommand, auditBulkScript, isBulkCommand } from './bulk-audit.js';
 import {
-  keyTooLong,
   limitedImporter,
   notAuthenticated,
   notWhileListening,
@@ -289,7 +289,9 @@ export class Dispatcher {
     }
     const keys = commandKeys(command, args);
     for (const key of keys) {
-      if (key.length > limits.keyBytesMax) return outcomes.refuse(connection, keyTooLong);
+      // Some libraries pass data to a script as its keys. The script is refused if it uses one.
+      const isRefused = key.length > limits.keyBytesMax && command.runsScripts !== true;
+      if (isRefused) return outcomes.refuse(connection, keyTooLong);
     }
     if (command.name === 'scan' && (replica !== undefined || session.transaction !== undefined)) {
       // These scans are in id order, where a cursor in slot order would mean the end.

@@ -16,6 +16,7 @@ import {
   encodeTransaction,
   featureVersions,
   keyInOtherDatabase,
+  keyTooLong,
   setShortage,
   singleShardSlot,
   slotOf,
@@ -36,7 +37,7 @@ import {
 } from '../link/index.js';
 import { limits } from '../options/index.js';
 import { auditBulkTransaction, isBulkCommand } from './bulk-audit.js';
-import { keyTooLong, notInMultiReply, notMemberReply } from './client-errors.js';
+import { notInMultiReply, notMemberReply } from './client-errors.js';
 import { isPausedAsWrite } from './client-pause.js';
 import { parseDatabase } from './commands/connection.js';
 import { checkSubcommand, findSubcommand } from './commands/containers.js';
@@ -80,8 +81,12 @@ export class Transactions {
       ? notInMultiReply
       : refusalOfSubcommand(command, args);
     if (refusal !== undefined) return this.#outcomes.refuse(connection, refusal);
-    const overflow = this.#overflow(connection, transaction, args);
-    if (overflow !== undefined) return this.#outcomes.refuse(connection, overflow);
+    if (transaction.count - transaction.dataCommandCount >= limits.transactionServerCommandsMax) {
+      return this.#outcomes.refuse(connection, tooManyQueued);
+    }
+    if (!this.#hasSpace(connection, commandByteLength(args))) {
+      return this.#outcomes.refuse(connection, transactionTooLong);
+    }
     const startedAt = this.#parts.nowMicroseconds();
     transaction.queueServer(args, command.search !== undefined);
     if (isPausedAsWrite(command)) transaction.isPausedAsWrite = true;
@@ -96,8 +101,9 @@ export class Transactions {
     command: Command,
     args: readonly Buffer[],
   ): boolean {
-    const overflow = this.#overflow(connection, transaction, args);
-    if (overflow !== undefined) return this.#outcomes.refuse(connection, overflow);
+    if (!this.#hasSpace(connection, commandByteLength(args))) {
+      return this.#outcomes.refuse(connection, transactionTooLong);
+    }
     const { database, slots } = transaction;
     const needed = commandSlots(command, database, args);
     transaction.keyCount += commandKeys(command, args).length;
@@ -131,16 +137,6 @@ export class Transactions {
       joined = this.#router.join(joined, slots[at]!);
     }
     return joined;
-  }
-
-  /** The refusal for a command that would make the transaction too large. */
-  #overflow(
-    connection: Connection,
-    transaction: Transaction,
-    args: readonly Buffer[],
-  ): Reply | undefined {
-    if (transaction.count >= limits.transactionCommandsMax) return tooManyQueued;
-    return this.#hasSpace(connection, commandByteLength(args)) ? undefined : transactionTooLong;
   }
 
   #hasSpace({ session }: Connection, byteLength: number): boolean {
@@ -458,7 +454,7 @@ const transactionTooLong = errorReply(
   `ERR transaction is longer than the limit of ${limits.transactionBytesMax} bytes`,
 );
 const tooManyQueued = errorReply(
-  `ERR more commands are queued than the limit of ${limits.transactionCommandsMax}`,
+  `ERR more commands are queued than the limit of ${limits.transactionServerCommandsMax}`,
 );
 const tooManyKeys = errorReply(
   `ERR the queued commands name more keys than the limit of ${limits.transactionKeysMax}`,

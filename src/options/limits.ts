@@ -1,15 +1,20 @@
 // Fixed limits on commands, transactions and connections.
 
+import { keyBytesMax } from '../../sqlite-sm/internal.js';
+
 const MiB = 1024 * 1024;
 
 /** Limits that cannot be changed by an option. Each error names the limit that was exceeded. */
 export const limits = Object.freeze({
   /** Bytes of a key. */
-  keyBytesMax: 64 * 1024,
+  keyBytesMax,
   /** Bytes of a transaction with its watched keys, which must fit into one entry. */
   transactionBytesMax: 64 * MiB,
-  /** Commands of a transaction. They run without a pause, in some tenths of a second. */
-  transactionCommandsMax: 20_000,
+  /**
+   * Server commands of a transaction, such as PUBLISH. They run without a pause, in some tenths of
+   * a second. Data commands are limited by their bytes and their budget, and pause.
+   */
+  transactionServerCommandsMax: 20_000,
   /** Each takes one to three microseconds. Enough for a hundred keys in each command. */
   transactionKeysMax: 2 * 1024 * 1024,
   /** Keys that a client watches. Their versions are read and compared without a pause. */

@@ -16,6 +16,7 @@ import {
 import { type DecodedCommand, decodeCommand } from '../../base/command-codec.js';
 import { FatalMachineError } from '../../base/errors.js';
 import { parseInteger } from '../../base/integers.js';
+import { isTooLongForKey } from '../../base/key-limit.js';
 import { importPrices } from '../../base/prices/keyspace.js';
 import { versionIf } from '../../base/versions.js';
 import * as arg from '../../keyspace/command-api/argument-docs.js';
@@ -51,7 +52,6 @@ const mayFail = new Set(['function|delete', 'xidmprecord']);
 
 const ownerBytesMax = 64;
 const positionBytesMax = 256 * 1024;
-const keyBytesMax = 64 * 1024;
 
 /**
  * An empty owner stands for no import. `*` is any owner, or none. The position counts only when an
@@ -129,7 +129,7 @@ function run(find: Find, keyspace: Keyspace, { db, args }: DecodedCommand): Erro
   keyspace.budget.spend(importPrices.command + importPrices.argument * args.length);
   keyspace.budget.scriptWrite();
   const keys = commandKeys(command, args);
-  if (keys.some((key) => key.length > keyBytesMax || !keyspace.owns(db, key))) return foreignKey;
+  if (keys.some((key) => isTooLongForKey(key) || !keyspace.owns(db, key))) return foreignKey;
   const prefetches = keys.length > 2 && keys.length <= prefetchedMax;
   if (prefetches) keyspace.databases.prefetch(db, keys);
   const reply = runReplicated(keyspace, command, db, args);

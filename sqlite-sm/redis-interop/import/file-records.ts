@@ -24,7 +24,13 @@ import { readModuleType } from '../../rdb/module-values.js';
 import { MalformedRdbError, TooLargeRdbError, valueBytesMax } from '../../rdb/rdb-errors.js';
 import { EndOfRdbError, RdbReader } from '../../rdb/reader.js';
 import { skipModuleParts, skipValue } from '../../rdb/skip-value.js';
-import { isRedis8Version, opcodes, valueTypeOf, valueTypes } from '../../rdb/value-types.js';
+import {
+  isRedis8Version,
+  opcodes,
+  unsupportedTypeOf,
+  valueTypeOf,
+  valueTypes,
+} from '../../rdb/value-types.js';
 import { definitionOfModuleValue } from '../../types/registry.js';
 
 export interface RdbKey extends MeasuredUses {
@@ -204,6 +210,14 @@ function readRecord(
           );
         }
         const name = reader.string();
+        const unsupported = unsupportedTypeOf(type, version);
+        if (unsupported !== undefined) {
+          // Its length is unknown, so it cannot be passed over.
+          throw new MalformedRdbError(
+            `The key ${JSON.stringify(name.toString('utf8', 0, 200))} is ${unsupported}, which ` +
+              'Holt cannot store. Delete it at the source',
+          );
+        }
         const isString = decodesStrings && type === valueTypes.string && metadata.length === 0;
         const text = isString ? reader.shortString(shortBytesMax) : undefined;
         if (text !== undefined) return { kind: 'string', db, name, value: text, expiresMs };

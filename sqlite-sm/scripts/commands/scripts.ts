@@ -9,6 +9,8 @@ import {
   type Reply,
 } from '../../../resp/internal.js';
 import { parseInteger } from '../../base/integers.js';
+import { isTooLongForKey } from '../../base/key-limit.js';
+import { versionIf } from '../../base/versions.js';
 import * as arg from '../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../keyspace/command-api/arguments.js';
 import { commandRows } from '../../keyspace/command-api/rows.js';
@@ -75,9 +77,16 @@ export const scriptFacts = {
   isScript: true,
 } as const;
 
+function declaresLongKey(args: readonly Buffer[]): boolean {
+  const first = args.findIndex((arg, at) => at > 2 && isTooLongForKey(arg));
+  return first > 0 && first - 3 < Number(parseInteger(args[2]!) ?? 0);
+}
+
 const evaluationFacts = {
   arity: -3,
   runsScripts: true,
+  applyVersionFor: (args: readonly Buffer[]) =>
+    versionIf(declaresLongKey(args), 'longDeclaredKeys'),
   complexity: 'That of the script',
 } as const;
 

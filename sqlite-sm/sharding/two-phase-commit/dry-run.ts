@@ -129,7 +129,7 @@ export function underLock<Result>(
   }
 }
 
-/** More than a transaction has commands. */
+/** Parts with more scripts than this share some of their random numbers. */
 const seedsOfPart = 65_537;
 
 /** The leader has checked the part before it came into the log. */

@@ -24,12 +24,16 @@ describe('RDB files', () => {
     ['Redis 7.4', 'REDIS0012', 12],
     ['Redis 8.10', 'REDIS0015', 15],
     ['Valkey 9', 'VALKEY080', 80],
+    ['Valkey 9.2', 'VALKEY081', 81],
+    ['Valkey 10', 'VALKEY082', 82],
   ] as const) {
     it(`of ${server} are read, with every form of value that it knows`, async () => {
       const forms = redisForms.filter((form) => {
         const isOfCandidate = form.name.endsWith('release candidate');
         const isOfOneFamily = isOfCandidate || form.version > 12;
-        return isOfOneFamily ? version === form.version : form.version <= version;
+        // Valkey has given their numbers to types of its own.
+        if (version > 80 && form.version === 12) return false;
+        return isOfOneFamily ? Math.min(version, 80) === form.version : form.version <= version;
       });
       const keys = forms.flatMap(({ name, contents }) => {
         // The type stands before the name of the key.
@@ -129,6 +133,15 @@ describe('RDB files', () => {
     assert.deepEqual([optional.contents, optional.expiresMs], [value, 4_102_444_800_000]);
     assert.deepEqual(required.contents, Buffer.concat([metadata(0), value]));
     await assert.rejects(read(rdbFile('VALKEY080', 0xf3, 'job', 0)), /while hash slots moved/);
+  });
+
+  it('of a newer Valkey are refused with the name of a key that Holt cannot store', async () => {
+    await assert.rejects(read(rdbFile('VALKEY081', 23, 'tree', 0)), /"tree" is a path hash/);
+    await assert.rejects(
+      read(rdbFile('VALKEY082', 24, 'tags', 0)),
+      /"tags" is a set whose members/,
+    );
+    await assert.rejects(read(rdbFile('VALKEY083', 0, 'a', 'b')), /version 83 .* too new/);
   });
 
   it('of Redis Enterprise are read, and an unknown opcode is named', async () => {

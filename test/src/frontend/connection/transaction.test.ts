@@ -302,14 +302,17 @@ describe('A transaction at the gate', () => {
     assert.match(client.send('EXEC'), /^-EXECABORT /);
   });
 
-  it('is limited in commands', () => {
+  it('is limited in server commands, and not in data commands', () => {
     client.send('MULTI');
-    const commands = Buffer.alloc(14 * limits.transactionCommandsMax, encodeRequest(['PING']));
+    const commands = Buffer.alloc(
+      14 * limits.transactionServerCommandsMax,
+      encodeRequest(['PING']),
+    );
     client.socket.emit('data', commands);
-    assert.equal(client.connection.session.transaction!.count, limits.transactionCommandsMax);
+    assert.equal(client.connection.session.transaction!.count, limits.transactionServerCommandsMax);
     client.take();
-    assert.match(client.send('SET a 1'), /^-ERR more commands are queued than the limit of 20000$/);
-    assert.match(client.send('PING'), /^-ERR more commands are queued/);
+    assert.match(client.send('SET a 1'), /QUEUED/);
+    assert.match(client.send('PING'), /^-ERR more commands are queued than the limit of 20000$/);
     assert.match(client.send('EXEC'), /^-EXECABORT /);
   });
 
