@@ -12,6 +12,7 @@ import type { SlotRange } from '../../sqlite-sm/internal.js';
 import { checkBackup, keepUsers } from '../admin/index.js';
 import { type AdminClient, type AdminReply, AdminReplyError } from '../cluster/index.js';
 import { DirectoryError, makeScratch } from '../disk/index.js';
+import type { ClusterStatus } from '../metadata/index.js';
 import type { AccessArguments } from './access.js';
 import { type BackupSource, copyAll, type Shard, type SnapshotReader } from './backup-copy.js';
 import { readUsers } from './backup-users.js';
@@ -155,9 +156,27 @@ class ClientSource implements BackupSource {
   }
 }
 
+/** As `readShards`, at a base port with `base-port-cluster no`. */
+async function shardsInStatus(client: AdminClient): Promise<Shard[]> {
+  const text = String(await client.command('HOLT', 'CLUSTER', 'STATUS'));
+  return (JSON.parse(text) as ClusterStatus).groups.map(({ slots, replicas }) => ({
+    slots: [...slots],
+    replicas: replicas
+      .toSorted((one, other) => Number(one.state === 'leader') - Number(other.state === 'leader'))
+      .map(({ address }) => address),
+  }));
+}
+
 /** Replicas are named by their addresses. The master comes last, because it has the most work. */
 export async function readShards(client: AdminClient): Promise<Shard[]> {
-  const shards = (await client.command('CLUSTER', 'SHARDS')) as readonly AdminReply[];
+  let shards: readonly AdminReply[];
+  try {
+    shards = (await client.command('CLUSTER', 'SHARDS')) as readonly AdminReply[];
+  } catch (error) {
+    const isHidden = error instanceof AdminReplyError && error.message.includes('cluster support');
+    if (isHidden) return shardsInStatus(client);
+    throw error;
+  }
   return shards.map((shard) => {
     const fields = fieldsOf(shard);
     const bounds = fields.slots as readonly number[];

@@ -194,6 +194,15 @@ export const serverOptionTable = {
     max: 55_000,
     meaning: 'The same for its base port. Replica ports keep their offsets',
   },
+  'base-port-cluster': {
+    type: 'choice',
+    default: 'yes',
+    choices: ['yes', 'no'],
+    isMutable: true,
+    meaning:
+      'Whether a base port answers `CLUSTER`, so that cluster clients can start from it. `no`: it ' +
+      'answers like a single Redis, for clients that choose their mode by trying that command',
+  },
   'sentinel-names': {
     type: 'text',
     default: 'mymaster',

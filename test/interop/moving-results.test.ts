@@ -83,6 +83,16 @@ describe('An import', () => {
     }
   });
 
+  it('recommends base-port-cluster no if clients of the source have tried CLUSTER', async () => {
+    const { redis, url } = await moving.redis('Redis 8.8');
+    await moving.run(`import ${url} --check`, 0, /^no problems/);
+    assert.match(String(await redis.call('CLUSTER', 'INFO')), /cluster support disabled/);
+    await moving.run(`import ${url} --check`, 0, /^note: .*--base-port-cluster no/);
+    await moving.holt.call('CONFIG', 'SET', 'base-port-cluster', 'no');
+    await moving.run(`import ${url} --check`, 0, /^no problems/);
+    await moving.holt.call('CONFIG', 'SET', 'base-port-cluster', 'yes');
+  });
+
   it('leaves out the keys that match --exclude', async () => {
     const { redis, url } = await moving.redis('Redis 8.8');
     await redis.pipeline(lines('ARSET x:array 0 v', 'ARSET array 0 v', 'SET a 1'));

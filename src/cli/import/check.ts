@@ -22,6 +22,9 @@ const builtInModules = new Set(['lua', ...modulesAt(applyVersionMax).map(({ name
 const listedKeysMax = 100;
 /** Begins a line that is no problem. */
 export const notePrefix = 'note: ';
+const clusterNote =
+  'clients of the source have tried CLUSTER, which it refuses and Holt answers. Some then use ' +
+  'other key names, or a cluster client. Start the servers of Holt with --base-port-cluster no';
 /** The limit of a payload of DUMP, which is smaller than the value in Redis' memory. */
 const collectionBytesMax = 512 * 1024 * 1024;
 
@@ -70,6 +73,7 @@ export async function checkServers(sides: Sides): Promise<string[]> {
     for (const [, name] of info.matchAll(/^module:name=([^,]+)/gm)) {
       if (!builtInModules.has(name!)) found.add(`Holt lacks the source's module ${name}`);
     }
+    if (await misleadsClients(sides.holt, info)) found.add(notePrefix + clusterNote);
     for (const name of await lackingWrites(shard, info)) {
       found.add(lackingText(name, sides.source));
     }
@@ -80,6 +84,16 @@ export async function checkServers(sides: Sides): Promise<string[]> {
     found.add(`the source has ${used} MiB of data, and Holt has memory for about ${space} MiB`);
   }
   return [...found];
+}
+
+/**
+ * JuiceFS, for example, gives its keys another prefix if CLUSTER INFO succeeds, and then finds none
+ * of its data.
+ */
+async function misleadsClients(holt: Endpoint, sourceInfo: string): Promise<boolean> {
+  const isProbed =
+    /^cmdstat_cluster[|:]/m.test(sourceInfo) && /^cluster_enabled:0/m.test(sourceInfo);
+  return isProbed && !(await holt.attempt([['CLUSTER', 'INFO']])).some(isError);
 }
 
 async function checkIndexes(source: Source, db: number | undefined): Promise<string[]> {

@@ -21,11 +21,14 @@ import { auditOf } from '../audit.js';
 import { notMemberReply } from '../client-errors.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';
-import { container, helpRow } from './containers.js';
+import { container, helpRow, runSubcommand } from './containers.js';
 import { migration } from './migration.js';
 import { setSlot, shardOfNode } from './setslot.js';
 import { slotStats } from './slot-stats.js';
 import type { CommandRow, Run, Subcommand, Subcommands } from './table.js';
+
+/** Clients compare this text literally. */
+const noClusterReply = errorReply('ERR This instance has cluster support disabled');
 
 /** Only members can answer commands about the map. */
 function ofMembers(
@@ -483,6 +486,13 @@ export const clusterCommands = [
     summary: 'Show the cluster as Cluster clients see it.',
     showsState: true,
     subcommands,
+    run(context, session, args) {
+      const isHidden =
+        context.replica === undefined && context.settings.values.basePortCluster === 'no';
+      return isHidden
+        ? noClusterReply
+        : runSubcommand('cluster', subcommands, context, session, args);
+    },
   }),
   {
     ...ofConnection,
