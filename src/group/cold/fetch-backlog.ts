@@ -4,7 +4,7 @@
 // answered at its commit, so clients that overwrite cold keys get far ahead of the disk: 256 KiB of
 // such commands are 2,500 reads, for which every GET would then wait half a second.
 
-/** About 50 ms on a cloud disk, and enough to keep all threads busy while further entries commit. */
+/** About 50 ms on a cloud disk, and enough to keep all threads busy while more entries commit. */
 const pendingReadsMax = 256;
 /** How much of their weight the earlier entries keep with each new one. */
 const keptShare = 0.9;
