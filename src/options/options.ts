@@ -200,8 +200,9 @@ export const serverOptionTable = {
     choices: ['yes', 'no'],
     isMutable: true,
     meaning:
-      'Whether a base port answers `CLUSTER`, so that cluster clients can start from it. `no`: it ' +
-      'answers like a single Redis, for clients that choose their mode by trying that command',
+      'Whether a base port answers `CLUSTER`, so that cluster clients can start from it. ' +
+      '`no`: it answers like a single Redis, for clients that choose their mode by trying that ' +
+      'command',
   },
   'sentinel-names': {
     type: 'text',
