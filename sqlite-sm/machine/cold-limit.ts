@@ -42,7 +42,7 @@ export function refusalOfColdCommand(
   return coldReadsOf(keyspace, command, db, args) > coldLimits.reads ? tooManyReads : undefined;
 }
 
-/** Nobody else is served between the commands of a transaction, so their reads add up. */
+/** The reads of all commands count together, because other clients wait for all of them. */
 export function refusalOfColdTransaction(
   keyspace: Keyspace,
   commands: CommandTable,

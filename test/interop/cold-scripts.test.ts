@@ -1,4 +1,4 @@
-// A script whose reads of cold keys nobody can foresee, on three servers with slow disks.
+// A script that reads cold keys without declaring them, on three servers with slow disks.
 
 import assert from 'node:assert/strict';
 import fs from 'node:fs';

@@ -1,4 +1,4 @@
-// Says in the log when reads of cold data that nobody had foreseen have stopped a group for long.
+// Logs a warning when a group has been blocked by reads of cold data that were not prefetched.
 //
 // Usually a script has caused them. Its clients only see that Holt is slow, and the counter in INFO
 // does not say when that was, nor in which group.
