@@ -50,7 +50,23 @@ const mocha = spawn(
     ...args,
     ...files.map((file) => join('dist', file.replace(/\.ts$/, '.js'))),
   ],
-  { cwd: root, stdio: 'inherit' },
+  { cwd: root, stdio: ['inherit', 'inherit', 'pipe'] },
 );
 process.on('SIGTERM', () => mocha.kill('SIGTERM'));
-mocha.on('exit', (code) => process.exit(code ?? 1));
+
+// Mocha reports a crashed worker at the end, thousands of lines after V8 has printed the reason.
+const fatalLengthMax = 8000;
+let fatal = '';
+mocha.stderr.setEncoding('utf8').on('data', (text: string) => {
+  process.stderr.write(text);
+  const start = fatal === '' ? text.search(/^(# Fatal|FATAL ERROR)/m) : 0;
+  if (start >= 0 && fatal.length < fatalLengthMax) fatal += text.slice(start);
+});
+mocha.on('exit', (code) => {
+  if (code !== 0 && fatal !== '') {
+    console.error(`A process has crashed during this run:\n${fatal.slice(0, fatalLengthMax)}`);
+  }
+  process.exitCode = code ?? 1;
+  // A server that a failed test has left behind would keep the pipe open.
+  setTimeout(() => process.exit(), 200).unref();
+});
