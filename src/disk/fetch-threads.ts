@@ -20,15 +20,32 @@ const reservedSlots = slotsPerFetchMax;
 /** Subtracted from the rank of an urgent read. */
 const urgency = 2 ** 52;
 const idleMs = 30_000;
+/**
+ * Segments of collections are read in the order of the file, and so many threads fill a disk with
+ * them. Otherwise the read-ahead of a single queue would keep all threads, with 11 MB each.
+ */
+const segmentThreadsMax = 3;
+const segmentBytesMin = 32 * 1024;
 
 interface Queued {
   readonly path: string;
   readonly fetch: RowFetch<Buffer | undefined>;
+  readonly isOfSegments: boolean;
   /** The first of its reads that has no slot yet. */
   next: number;
   /** Of its reads in slots. */
   slotCount: number;
   byteLength: number;
+}
+
+/** By their mean size, because a collection also has some short segments. */
+function areSegments({ wanted }: Queued['fetch']): boolean {
+  let sum = 0;
+  for (const { rows, byteLength } of wanted) {
+    if (typeof rows === 'number' || !('collection' in rows)) return false;
+    sum += byteLength;
+  }
+  return sum >= wanted.length * segmentBytesMin;
 }
 
 class FetchThread {
@@ -94,8 +111,10 @@ export class FetchThreads implements RowFetcher {
   readonly #threads = new Set<FetchThread>();
   #lastThreadNumber = 0;
   #lastRank = 0;
-  /** The most reads that were in slots at once since `#idleTimer` was set. */
-  #peakReads = 0;
+  /** How many of `#reads` are of segments. */
+  #segmentReads = 0;
+  /** The highest `#usefulThreads` since `#idleTimer` was set. */
+  #peakThreads = 0;
   #idleTimer: NodeJS.Timeout | undefined;
   /** No thread is started before then, because the last one could not start. */
   #retryAtMs = 0;
@@ -108,7 +127,8 @@ export class FetchThreads implements RowFetcher {
   }
 
   fetch(path: string, fetch: RowFetch<Buffer | undefined>): () => void {
-    const queued = { path, fetch, next: 0, slotCount: 0, byteLength: 0 };
+    const isOfSegments = areSegments(fetch);
+    const queued = { path, fetch, isOfSegments, next: 0, slotCount: 0, byteLength: 0 };
     if (fetch.wanted.length > 0) this.#queueOf(queued).set(queued, true);
     this.#dispatchSoon();
     return () => this.#cancel((other) => other === queued, [queued]);
@@ -163,7 +183,7 @@ export class FetchThreads implements RowFetcher {
     this.#isDispatchDue = false;
     this.#offerFrom(this.#urgent, 0);
     this.#offerFrom(this.#ordinary, reservedSlots);
-    this.#peakReads = Math.max(this.#peakReads, this.#reads.size);
+    this.#peakThreads = Math.max(this.#peakThreads, this.#usefulThreads);
     const offered = [...this.#reads.keys()].filter((slot) => this.#slots.isOffered(slot));
     if (offered.length > 0 && this.#slots.wake(offered.length) === 0) this.#grow();
     if (this.#threads.size === 0) for (const slot of offered) this.#fail(slot);
@@ -190,6 +210,7 @@ export class FetchThreads implements RowFetcher {
     const { path, fetch } = queued;
     const slot = this.#freeSlots.pop()!;
     const { rows, byteLength } = fetch.wanted[queued.next]!;
+    if (queued.isOfSegments) this.#segmentReads += 1;
     this.#reads.set(slot, [queued, queued.next++]);
     queued.slotCount += 1;
     queued.byteLength += byteLength;
@@ -238,15 +259,20 @@ export class FetchThreads implements RowFetcher {
     const [queued, at] = this.#reads.get(slot)!;
     queued.slotCount -= 1;
     queued.byteLength -= queued.fetch.wanted[at]!.byteLength;
+    if (queued.isOfSegments) this.#segmentReads -= 1;
     this.#reads.delete(slot);
     this.#freeSlots.push(slot);
   }
 
   // ---------------------------------------------------------------------------- threads
 
+  get #usefulThreads(): number {
+    return this.#reads.size - Math.max(0, this.#segmentReads - segmentThreadsMax);
+  }
+
   /** One at a time, because a start takes the processor for tens of milliseconds. */
   #grow(): void {
-    if (this.#threads.size >= Math.min(this.#reads.size, this.#countMax())) return;
+    if (this.#threads.size >= Math.min(this.#usefulThreads, this.#countMax())) return;
     if (performance.now() < this.#retryAtMs) return;
     for (const { hasStarted } of this.#threads) if (!hasStarted) return;
     const number = ++this.#lastThreadNumber;
@@ -281,8 +307,8 @@ export class FetchThreads implements RowFetcher {
 
   #shrink(): void {
     const running = [...this.#threads].filter(({ isExiting }) => !isExiting);
-    for (const thread of running.slice(this.#peakReads)) thread.exit();
-    this.#peakReads = this.#reads.size;
+    for (const thread of running.slice(this.#peakThreads)) thread.exit();
+    this.#peakThreads = this.#usefulThreads;
   }
 
   #keepProcessAlive(): void {

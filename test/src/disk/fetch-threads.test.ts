@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
+import type { Worker } from 'node:worker_threads';
 import { checkpointPages, Database } from '../../../sqlite-sm/storage/database.js';
 import { createSchema } from '../../../sqlite-sm/storage/schema.js';
 import { slotBytes } from '../../../src/disk/fetch-slots.js';
@@ -147,6 +148,32 @@ describe('The threads that fetch cold data', function () {
       new FetchSlots(workerData.memory).take(workerData.thread);`;
     threads = new FetchThreads(() => 1, new URL(`data:text/javascript,${encodeURI(dying)}`));
     assert.deepEqual(await fetch([1, 2]), [undefined, undefined]);
+  });
+
+  it('are only three for the segments of a collection', async () => {
+    const hanging = `
+      import { parentPort } from 'node:worker_threads';
+      parentPort.on('message', () => {});
+      parentPort.postMessage('look');`;
+    const workers: Worker[] = [];
+    const onWorker = (worker: Worker) => workers.push(worker);
+    process.on('worker', onWorker);
+    threads = new FetchThreads(() => 8, new URL(`data:text/javascript,${encodeURI(hanging)}`));
+    const wanted = Array.from({ length: 16 }, (_, at) => ({
+      rows: { typeCode: 3, collection: 1, from: 100 * at, to: 100 * at + 100 },
+      byteLength: 65_536,
+    }));
+    const cancel = threads.fetch(path, { wanted, isUrgent: false, onRows: () => {} });
+    // Each thread that has started makes the owner consider another one.
+    for (let started = 0; started === 0 || started < workers.length; started++) {
+      while (workers.length === started) await setImmediate();
+      await once(workers[started]!, 'message');
+      await setImmediate();
+    }
+    process.off('worker', onWorker);
+    cancel();
+    await Promise.all(workers.map((worker) => worker.terminate()));
+    assert.equal(workers.length, 3);
   });
 
   it('give their reads back when they cannot start', async () => {
