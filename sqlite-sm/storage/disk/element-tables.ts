@@ -33,6 +33,12 @@ import { unpackElements } from './row-unpacker.js';
 /** Bytes that are gathered before they are written. */
 const runBytesMax = 32 * 1024 * 1024;
 /**
+ * The same for changes that follow each other in one list, which are neighbours in the file anyway.
+ * They count with the objects that writing makes of them: those of 32 MiB of pops take 135 MB.
+ */
+const listBytesMax = 8 * 1024 * 1024;
+const changeObjectBytes = 200;
+/**
  * Elements of a deleted collection that are removed at once, with the write-back or in one slice of
  * reclaiming.
  */
@@ -52,6 +58,7 @@ export class ElementTables {
   #mayAddTails = false;
   #slices: Buffer[] = [];
   #byteLength = 0;
+  #listBytes = 0;
   /** The rows of `dead_collections`. */
   #dead: DeadCollection[] = [];
   #coldRanges: ColdRangeTable | undefined;
@@ -95,13 +102,15 @@ export class ElementTables {
   write(rows: Buffer): void {
     this.#slices.push(rows);
     this.#byteLength += rows.length;
-    if (this.#byteLength >= runBytesMax) this.flush();
+    this.#listBytes += bytesOfListChanges(rows);
+    if (this.#byteLength >= runBytesMax || this.#listBytes >= listBytesMax) this.flush();
   }
 
   flush(): void {
     const changes = this.#updateColdRanges(withoutDropped(changesOf(this.#slices)));
     this.#slices = [];
     this.#byteLength = 0;
+    this.#listBytes = 0;
     let start = 0;
     for (let at = 0; at < changes.length; at++) {
       const change = changes[at] as Change;
@@ -250,6 +259,21 @@ function changesOf(slices: readonly Buffer[]): Change[] {
     }
   }
   return changes;
+}
+
+function bytesOfListChanges({ buffer, byteOffset, length }: Buffer): number {
+  const fields = new DataView(buffer, byteOffset, length);
+  let bytes = 0;
+  let previous = Number.NaN;
+  for (let offset = 0; offset < length; offset += byteLengthAt(fields, offset)) {
+    const collection = fields.getFloat64(offset + 24, true);
+    const isOfList = elementTableOf(fields.getUint8(offset + 1))?.table === 'list_items';
+    if (isOfList && collection === previous) {
+      bytes += byteLengthAt(fields, offset) + changeObjectBytes;
+    }
+    previous = collection;
+  }
+  return bytes;
 }
 
 function byteLengthAt(fields: DataView, offset: number): number {
