@@ -65,6 +65,7 @@ export {
 export type { SlotLock } from './keyspace/group-state/two-phase-state.js';
 export { isValidTerm, termBytesMax } from './keyspace/group-state/word-lists.js';
 export type { QuickSample } from './machine/audit/state-samples.js';
+export { searchCommandNames } from './machine/cold-limit.js';
 export { convertToSnapshot } from './machine/inspect.js';
 export type { TwoPhaseWork } from './machine/two-phase-work.js';
 export { openPayload } from './rdb/footer.js';

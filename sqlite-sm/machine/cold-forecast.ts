@@ -18,7 +18,12 @@ import { readHold, readRelease } from '../keyspace/group-state/two-phase-records
 import type { Keyspace } from '../keyspace/keyspace.js';
 import type { Keys } from '../memory/keys.js';
 import { collectionDefinitionOf } from '../types/registry.js';
-import { type Call, refusalOfColdCommand, refusalOfColdTransaction } from './cold-limit.js';
+import {
+  type Call,
+  hasColdLimits,
+  refusalOfColdCommand,
+  refusalOfColdTransaction,
+} from './cold-limit.js';
 import { ColdOperands } from './cold-operands.js';
 import { coldKeysOf } from './key-forecast.js';
 
@@ -42,7 +47,12 @@ export class ColdForecast {
     return this.#keyspace().databases.hasColdNames;
   }
 
-  /** False if `refusalOf` refuses no write. */
+  /** False if `refusalOfTransaction` refuses none. */
+  get mayRefuseTransactions(): boolean {
+    return hasColdLimits(this.#keyspace());
+  }
+
+  /** False if `refusalOf` refuses no write but those of `searchCommandNames`. */
   get mayRefuse(): boolean {
     return this.#keyspace().databases.all.some(({ large }) => large.pagedCount > 0);
   }

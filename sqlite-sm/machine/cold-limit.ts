@@ -6,6 +6,7 @@
 
 import type { Buffer } from 'node:buffer';
 import { type ErrorReply, errorReply } from '../../resp/internal.js';
+import { ColdMiss } from '../base/cold-data.js';
 import { plainArguments } from '../base/lazy-arguments.js';
 import { stringType } from '../base/type-codes.js';
 import {
@@ -15,12 +16,25 @@ import {
   commandKeys,
 } from '../keyspace/command-api/table.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
+import type { Keys } from '../memory/keys.js';
 import { collectionDefinitionOf } from '../types/registry.js';
 import { inOneRead } from '../types/shared/cold-members.js';
 import { ColdOperands } from './cold-operands.js';
 
-/** As `CollectionDefinition.coldReads` counts them: a few seconds. Only tests change it. */
-export const coldLimits = { reads: 65_536 };
+const MiB = 1024 * 1024;
+
+/** Only tests change them. */
+export const coldLimits = {
+  /** As `CollectionDefinition.coldReads` counts them: a few seconds. */
+  reads: 65_536,
+  /** A list with up to so many cold bytes is searched in a few seconds. */
+  searchedBytes: 256 * MiB,
+  /** In a longer one, a search must end within this distance. The leader waits for the trial. */
+  triedBytes: 8 * MiB,
+};
+
+/** They look for an element of a list. The leader must see their arguments before it logs them. */
+export const searchCommandNames: ReadonlySet<string> = new Set(['linsert', 'lpos', 'lrem']);
 
 export interface Call {
   readonly db: number;
@@ -32,6 +46,16 @@ const tooManyReads = errorReply(
     'with a scan or with shorter ranges',
 );
 
+const searchTooLong = errorReply(
+  'OOM This searches too far into a list that is not in memory. Read it in ranges, and change ' +
+    'an element by its index',
+);
+
+/** False if no command or transaction is refused. */
+export function hasColdLimits({ databases }: Keyspace): boolean {
+  return databases.hasColdNames || databases.all.some(mayHaveLongColdList);
+}
+
 /** The number of the arguments must fit the command. */
 export function refusalOfColdCommand(
   keyspace: Keyspace,
@@ -39,6 +63,7 @@ export function refusalOfColdCommand(
   db: number,
   args: readonly Buffer[],
 ): ErrorReply | undefined {
+  if (isLongSearch(keyspace, command, db, args)) return searchTooLong;
   return coldReadsOf(keyspace, command, db, args) > coldLimits.reads ? tooManyReads : undefined;
 }
 
@@ -48,15 +73,45 @@ export function refusalOfColdTransaction(
   commands: CommandTable,
   calls: readonly Call[],
 ): ErrorReply | undefined {
-  if (!keyspace.databases.hasColdNames) return undefined;
+  if (!hasColdLimits(keyspace)) return undefined;
   let reads = 0;
   for (const { db, args } of calls) {
     const command = commands.find(args[0]!);
     if (command === undefined || !arityFits(command, args.length)) continue;
+    if (isLongSearch(keyspace, command, db, args)) return searchTooLong;
     reads += coldReadsOf(keyspace, command, db, args);
     if (reads > coldLimits.reads) return tooManyReads;
   }
   return undefined;
+}
+
+function mayHaveLongColdList({ large }: Keys): boolean {
+  return large.coldBytes > coldLimits.searchedBytes;
+}
+
+function isLongSearch(
+  keyspace: Keyspace,
+  command: Command,
+  db: number,
+  given: readonly Buffer[],
+): boolean {
+  const keys = keyspace.databases.all[db];
+  if (keys === undefined || !mayHaveLongColdList(keys)) return false;
+  if (!searchCommandNames.has(command.name)) return false;
+  const args = plainArguments(given);
+  const entry = keys.findInMemory(args[1]!);
+  if (entry < 0 || keys.type(entry) === stringType) return false;
+  const coldBytes = keys.large.get(keys.collection(entry))?.coldBytes ?? 0;
+  if (coldBytes <= coldLimits.searchedBytes) return false;
+  const { searchesBeyond } = collectionDefinitionOf(keys.type(entry));
+  const value = keyspace.collections.at(keys, entry);
+  try {
+    return searchesBeyond?.(value, args, coldLimits.triedBytes) === true;
+  } catch (thrown) {
+    if (thrown instanceof ColdMiss) throw thrown;
+    // The command meets the same damage, and reports it.
+    return false;
+  }
 }
 
 function coldReadsOf(

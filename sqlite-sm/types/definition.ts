@@ -86,6 +86,11 @@ export interface CollectionDefinition<Value extends Collection = Collection>
    * not validated yet.
    */
   coldReads?(value: Value, args: readonly Buffer[], key: Buffer): number;
+  /**
+   * Whether a command that looks for an element would pass more than so many bytes of the value. It
+   * may read that much to find out. Only the number of the arguments is validated.
+   */
+  searchesBeyond?(value: Value, args: readonly Buffer[], byteLength: number): boolean;
   /** Replaces the key at a Redis replica by this value, without an expiry. */
   replicate(log: EffectWriter, key: NamedKey, value: Value): void;
 }

@@ -56,7 +56,7 @@ export interface AdmissionOptions {
   readonly feeds?: Pick<MachineFeeds, 'mayRefuse' | 'refusalOf'>;
   readonly cold?: Pick<
     SqliteStateMachine['coldForecast'],
-    'hasColdKeys' | 'mayRefuse' | 'refusalOf' | 'refusalOfTransaction'
+    'mayRefuse' | 'mayRefuseTransactions' | 'refusalOf' | 'refusalOfTransaction'
   >;
 }
 
@@ -149,7 +149,7 @@ export class Admission implements LocalReplica {
       if (refusal !== undefined) return refusal;
     }
     // Without cold data the commands need not be decoded.
-    if (this.#cold?.hasColdKeys === true) {
+    if (this.#cold?.mayRefuseTransactions === true) {
       const refusal = this.#cold.refusalOfTransaction(transaction.dataCommands);
       if (refusal !== undefined) return refusal;
     }

@@ -8,6 +8,7 @@ import {
   decodeCommand,
   findCommand,
   peekRecord,
+  searchCommandNames,
   slotOf,
   versionOfCommand,
   writeKind,
@@ -33,6 +34,7 @@ const families = ['string', 'hash', 'list', 'set', 'sorted-set', 'stream'];
 
 const simpleCommands = new Set(
   dataCommands
+    .filter(({ name }) => !searchCommandNames.has(name))
     .map(({ name }) => findCommand(Buffer.from(name))!)
     .filter(({ group, module, keySpecs, firstKey, lastKey, awaits }) => {
       const hasOneKey = keySpecs.length === 1 && firstKey === 1 && lastKey === 1;

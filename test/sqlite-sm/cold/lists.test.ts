@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { recordLimits } from '../../../sqlite-sm/base/budget.js';
-import { isDamage, MemoryBudget, raiseVersionArgs } from '../../../sqlite-sm/index.js';
+import { findCommand, isDamage, MemoryBudget, raiseVersionArgs } from '../../../sqlite-sm/index.js';
 import { segmentLimits } from '../../../sqlite-sm/keyspace/containers/segment-cache.js';
+import { coldLimits } from '../../../sqlite-sm/machine/cold-limit.js';
 import { Sqlite } from '../../../sqlite-sm/storage/driver.js';
 import { List } from '../../../sqlite-sm/types/list/list.js';
 import {
@@ -11,6 +12,7 @@ import {
   MachineHarness,
   openMachine,
   removeDirectories,
+  toBuffer,
 } from '../machine-fixture.js';
 import { pageOut, withMemory } from '../restless-machine.js';
 import { ColdMachine } from './fetch-fixture.js';
@@ -272,6 +274,49 @@ describe('A cold list', () => {
       restarted.close();
     });
   }
+
+  describe('that is too long to be searched', () => {
+    const usualLimits = { ...coldLimits };
+    const callOf = (text: string) => ({ db: 0, args: text.split(' ').map(toBuffer) });
+    const isRefused = (text: string): boolean => {
+      const { args } = callOf(text);
+      return cold.machine.coldForecast.refusalOf(findCommand(args[0]!)!, 0, args) !== undefined;
+    };
+    // A job has about 200 bytes.
+    beforeEach(() => Object.assign(coldLimits, { searchedBytes: 500_000, triedBytes: 50_000 }));
+    afterEach(() => Object.assign(coldLimits, usualLimits));
+
+    it('is searched only near the end at which the search begins', () => {
+      const [near, far, last] = [jobOf(200), jobOf(300), jobOf(length - 200)];
+      const refused = `LREM q 0 ${near}, LREM q 2 ${near}, LREM q 1 ${far}, LREM q -1 ${near},
+        LINSERT q BEFORE ${far} x, LPOS q missing, LPOS q ${near} COUNT 0, LPOS q ${near} RANK 2,
+        LPOS q missing MAXLEN 300`;
+      const taken = `LREM q 1 ${near}, LREM q -1 ${last}, LINSERT q AFTER ${near} x,
+        LPOS q ${last} RANK -1, LPOS q missing COUNT 0 MAXLEN 200, LREM q x y, LPOS q x RANK 0,
+        LREM missing 0 x`;
+      assert.deepEqual(
+        refused.split(/,\s+/).filter((text) => !isRefused(text)),
+        [],
+      );
+      assert.deepEqual(taken.split(/,\s+/).filter(isRefused), []);
+      assert(cold.memory.cold.total('readBytes') < length * 200, 'Less than one whole search');
+    });
+
+    it('refuses a transaction with such a search, and a read without waiting for the disk', () => {
+      assert.match(String(read('LPOS q missing').reply), /^-OOM .* too far into a list/);
+      assert.equal(read(`LPOS q ${jobOf(length - 100)} RANK -1`).reply, length - 100);
+      assert.equal(cold.blockingReads, 0);
+      const calls = ['SET a b', 'LREM q 0 missing'].map(callOf);
+      assert.match(String(cold.machine.coldForecast.refusalOfTransaction(calls)?.text), /^OOM/);
+    });
+
+    it('completes a search that was logged, and does not affect a shorter list', () => {
+      assert.equal(run(`LREM q 0 ${jobOf(3000)}`), 1);
+      cold.run(...fillList('short', 0, 1500));
+      cold.evict();
+      assert.deepEqual(['LREM short 0 x', 'LREM q 0 x'].map(isRefused), [false, true]);
+    });
+  });
 
   describe('of 40 MB [slow]', () => {
     beforeEach(() => {
