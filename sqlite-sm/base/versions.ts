@@ -204,6 +204,8 @@ export const featureVersions = {
   longDeclaredKeys: 22,
   /** RESTORE reads what Valkey 9.2 and 10 write. */
   valkey92Payloads: 22,
+  /** Approximate trimming removes fewer than 100 entries at a time if they are long. */
+  streamNodeBytes: 22,
 } satisfies Record<string, number>;
 
 /**

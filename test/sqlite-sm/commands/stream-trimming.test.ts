@@ -58,6 +58,30 @@ describe('Approximate trimming of streams', () => {
     });
   }
 
+  function addLong(options: string): unknown {
+    const args = ['XADD', 's', ...options.split(' '), 'f', 'v'.repeat(5000)];
+    harness().runBatch(Array.from({ length: 100 }, () => args));
+    return run('XLEN s');
+  }
+
+  it('removes single entries that fill a node each', () => {
+    harness().raiseVersion();
+    assert.equal(addLong('MAXLEN ~ 5 *'), 5);
+    assert.equal(addLong('*'), 105);
+    assert.equal(lengthAfter('XTRIM s MAXLEN ~ 7'), 7);
+  });
+
+  it('removes as many entries at a time as fit into a node', () => {
+    harness().raiseVersion();
+    for (let id = 1; id <= 100; id++) run(`XADD s ${id} f ${'v'.repeat(900)}`);
+    assert.equal(lengthAfter('XTRIM s MAXLEN ~ 50'), 52);
+  });
+
+  it('ignores the size of entries at the apply version of 0.23.2', () => {
+    harness().run(...raiseVersionArgs(21));
+    assert.equal(addLong('MAXLEN ~ 5 *'), 100);
+  });
+
   it('removes multiples of 100 under earlier apply versions', () => {
     harness().run(...raiseVersionArgs(recordBudgetApplyVersion - 1));
     add(1, 600);

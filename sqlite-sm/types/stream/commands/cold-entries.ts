@@ -14,7 +14,7 @@ import type { StreamPages } from '../stream-pages.js';
 import { parseEnd, parseStart } from './arguments.js';
 import { attemptsFactor, parseAutoclaim } from './pending.js';
 import { parseReading } from './reading.js';
-import { countTrimmed, parseTrimOptions } from './trimming.js';
+import { countTrimmed, entriesPerNode, parseTrimOptions } from './trimming.js';
 
 /** A command reads further entries while it is applied. */
 const idsMax = 10_000;
@@ -108,15 +108,17 @@ function ofTrim(question: Question, isAdd: boolean): Ranks[] {
   const length = pages.length + Number(isAdd);
   const excesses =
     'id' in threshold ? pages.estimateRank(threshold.id) : [Math.max(0, length - threshold.length)];
-  const counts = excesses.map((excess) =>
-    countTrimmed({ length, firstNodeGaps: stream.firstNodeGaps }, trimming, excess),
-  );
-  const most = counts.at(-1)!;
+  const head = { length, firstNodeGaps: stream.firstNodeGaps };
+  // XTRIM learns the size of a node from the newest entry, which may be cold.
+  const perNode = isAdd ? entriesPerNode(args.slice(options.end + 1)) : undefined;
+  const least = countTrimmed(head, trimming, excesses[0]!, perNode);
+  const most = countTrimmed(head, trimming, excesses.at(-1)!, perNode ?? 1);
   const ofThreshold = 'id' in threshold ? ofIds(pages, [threshold.id]) : [];
   if (excesses.at(-1) === 0) return ofThreshold;
   const readsAll = trimming.policy !== 'keepref' && stream.groups.count > 0;
   const end = most + (isAdd || readsAll ? accumulate(question, appends, 1) : 1);
-  return [...ofThreshold, [readsAll ? 0 : counts[0]!, end]];
+  const ofNewest = !isAdd && trimming.isApproximate ? [ofLast(pages)] : [];
+  return [...ofThreshold, ...ofNewest, [readsAll ? 0 : least, end]];
 }
 
 function ofRange({ pages, args }: Question, isBackwards: boolean): Ranks[] {

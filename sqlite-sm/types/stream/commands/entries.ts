@@ -61,7 +61,7 @@ function xadd(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (id === undefined || id <= lastId) return idTooLow;
   stream.add(id, fields);
   if (sent !== undefined) stream.producers.add({ ...sent, id }, nowMs);
-  if (trimming !== undefined && trim(stream, trimming, applyVersion) > 0) {
+  if (trimming !== undefined && trim(stream, trimming, applyVersion, fields) > 0) {
     stream.events.push('xtrim');
   }
   keyspace.save(stream);

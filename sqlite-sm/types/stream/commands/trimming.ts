@@ -6,7 +6,7 @@ import { parseInteger } from '../../../base/integers.js';
 import { featuresAt, versionIf } from '../../../base/versions.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
 import type { Stream } from '../stream.js';
-import { nextId, nextIdOf, parseId, type StreamId } from '../stream-ids.js';
+import { idMin, nextId, nextIdOf, parseId, type StreamId } from '../stream-ids.js';
 import { invalidId } from './arguments.js';
 import { type Idempotence, parseIdempotence } from './idempotence.js';
 import { type Policy, parsePolicy, References } from './references.js';
@@ -35,6 +35,14 @@ const limitOfExact = errorReply(
  */
 const nodeEntries = 100;
 const limitByDefault = 100 * nodeEntries;
+/**
+ * A node also ends at `stream-node-max-bytes`. Holt takes all entries to be as long as the newest
+ * one. In a node, an entry has about so many bytes besides its values, and usually shares the names
+ * of its fields with the others.
+ */
+const nodeBytes = 4096;
+const entryOverheadBytes = 8;
+const valueOverheadBytes = 2;
 
 const asterisk = 0x2a;
 
@@ -159,13 +167,28 @@ function parseMinId(text: Buffer): Threshold | ErrorReply {
   return id === undefined ? invalidId : { id };
 }
 
-/** Returns how many entries it has removed. */
-export function trim(stream: Stream, trimming: Trimming, applyVersion: number): number {
+/** How many entries with these fields and values a node of Redis holds. */
+export function entriesPerNode(fields: readonly Uint8Array[]): number {
+  let bytes = entryOverheadBytes;
+  for (let at = 1; at < fields.length; at += 2) bytes += valueOverheadBytes + fields[at]!.length;
+  return Math.max(1, Math.min(nodeEntries, Math.floor(nodeBytes / bytes)));
+}
+
+/** Returns how many entries it has removed. `added`: the fields and values of XADD. */
+export function trim(
+  stream: Stream,
+  trimming: Trimming,
+  applyVersion: number,
+  added?: readonly Uint8Array[],
+): number {
   const { threshold, limit, policy } = trimming;
   const { length } = stream;
   const excess =
     'id' in threshold ? stream.countBefore(threshold.id) : Math.max(0, length - threshold.length);
-  const count = countTrimmed(stream, trimming, excess);
+  const dependsOnSize = featuresAt(applyVersion).streamNodeBytes && trimming.isApproximate;
+  const perNode =
+    dependsOnSize && excess > 0 ? entriesPerNode(added ?? newestFields(stream)) : nodeEntries;
+  const count = countTrimmed(stream, trimming, excess, perNode);
   if (policy !== 'keepref' && count > 0 && stream.groups.count > 0) {
     // With MAXLEN, later entries are deleted instead of those that have to stay.
     const candidates = stream.firstIds(
@@ -178,8 +201,12 @@ export function trim(stream: Stream, trimming: Trimming, applyVersion: number): 
     return ids.length;
   }
   const tracksGaps = featuresAt(applyVersion).streamNodeGaps && count < length;
-  stream.trim(count, tracksGaps ? (stream.firstNodeGaps + count) % nodeEntries : 0);
+  stream.trim(count, tracksGaps ? (stream.firstNodeGaps + count) % perNode : 0);
   return count;
+}
+
+function newestFields(stream: Stream): readonly Uint8Array[] {
+  return stream.range(idMin, undefined, 1, true)[0]?.fields ?? [];
 }
 
 function chooseTrimmed(
@@ -200,10 +227,11 @@ export function countTrimmed(
   { length, firstNodeGaps }: Pick<Stream, 'length' | 'firstNodeGaps'>,
   { isApproximate, limit, policy }: Trimming,
   excess: number,
+  perNode = nodeEntries,
 ): number {
   const count = limit === 0 ? excess : Math.min(excess, limit);
   if (!isApproximate || policy !== 'keepref') return count;
-  return count === length ? count : Math.max(0, count - ((firstNodeGaps + count) % nodeEntries));
+  return count === length ? count : Math.max(0, count - ((firstNodeGaps + count) % perNode));
 }
 
 /** Returns how many of the entries existed. Gaps in later nodes than the first are not tracked. */
