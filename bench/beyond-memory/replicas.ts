@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import type { LocalServer } from '../../cluster-scripts/local-cluster.js';
+import { signalServer } from '../../cluster-scripts/server-process.js';
 import { onlyAskedSnapshots } from '../group/figure.js';
 import { RunningGroup } from '../group/running-group.js';
 import { Random } from '../load/random.js';
@@ -48,16 +49,26 @@ export async function replicas(run: Run, store: Store): Promise<void> {
     const firstIndex = await group.raftIndex(leader, 'commit');
     const random = new Random(1);
     const exchange = (number: number) => setSmall(random.below(keys), keys + number);
+    const load = { clients: 50, seconds: run.seconds ?? 20, exchange };
     const beganMs = performance.now();
-    const { requests } = await runLoad(port, { clients: 50, seconds: run.seconds ?? 20, exchange });
+    const { requests } = await runLoad(port, load);
     await allCaughtUp();
     const seconds = (performance.now() - beganMs) / 1000;
     const lastIndex = await group.raftIndex(leader, 'commit');
 
     const [follower] = (await group.followers()) as [LocalServer];
     const entriesPerSecond = await replay(group, follower, firstIndex, lastIndex);
+
+    // A follower that catches up has the cores to itself, as it would on a host of its own.
+    await allCaughtUp();
+    signalServer(follower, 'SIGSTOP');
+    const missed = await runLoad(port, load).finally(() => signalServer(follower, 'SIGCONT'));
+    const resumedMs = performance.now();
+    await group.untilCaughtUp(follower);
+    const catchUpSeconds = (performance.now() - resumedMs) / 1000;
     run.results.add(store, 'replicas', {
       'overwrites/s that all three servers apply': requests / seconds,
+      'overwrites/s of a follower that catches up': missed.requests / catchUpSeconds,
       'overwrites/s in a replay': (entriesPerSecond * requests) / (lastIndex - firstIndex),
     });
   } finally {
