@@ -64,7 +64,12 @@ export function refusalOfColdCommand(
   args: readonly Buffer[],
 ): ErrorReply | undefined {
   if (isLongSearch(keyspace, command, db, args)) return searchTooLong;
-  return coldReadsOf(keyspace, command, db, args) > coldLimits.reads ? tooManyReads : undefined;
+  let reads = coldReadsOf(keyspace, command, db, args);
+  // Only its own connection waits for the keys of a read.
+  if (command.isWrite && args.length > coldLimits.reads) {
+    reads += coldKeysAmong(keyspace, command, db, args);
+  }
+  return reads > coldLimits.reads ? tooManyReads : undefined;
 }
 
 /** The reads of all commands count together, because other clients wait for all of them. */
@@ -79,7 +84,7 @@ export function refusalOfColdTransaction(
     const command = commands.find(args[0]!);
     if (command === undefined || !arityFits(command, args.length)) continue;
     if (isLongSearch(keyspace, command, db, args)) return searchTooLong;
-    reads += coldReadsOf(keyspace, command, db, args);
+    reads += coldReadsOf(keyspace, command, db, args) + coldKeysAmong(keyspace, command, db, args);
     if (reads > coldLimits.reads) return tooManyReads;
   }
   return undefined;
@@ -112,6 +117,22 @@ function isLongSearch(
     // The command meets the same damage, and reports it.
     return false;
   }
+}
+
+/** Even DEL has to read the row of such a key. */
+function coldKeysAmong(
+  keyspace: Keyspace,
+  command: Command,
+  db: number,
+  given: readonly Buffer[],
+): number {
+  const keys = keyspace.databases.all[db];
+  if (keys === undefined || keys.paging.cold.count <= coldLimits.reads) return 0;
+  let count = 0;
+  for (const name of commandKeys(command, plainArguments(given))) {
+    count += keys.coldIdsOfName(name).length;
+  }
+  return count;
 }
 
 function coldReadsOf(

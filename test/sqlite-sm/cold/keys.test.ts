@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { evictArgs, SlicedRead } from '../../../sqlite-sm/index.js';
+import { evictArgs, findCommand, SlicedRead } from '../../../sqlite-sm/index.js';
 import { wrongNameOf } from '../../../sqlite-sm/internal.js';
 import { coldLimits } from '../../../sqlite-sm/machine/cold-limit.js';
 import { Sqlite } from '../../../sqlite-sm/storage/driver.js';
@@ -66,6 +66,27 @@ describe('Keys whose names have left memory', () => {
       const refusal = cold.machine.coldForecast.refusalOfTransaction(calls);
       assert.match(String(refusal?.text), /^OOM/);
       assert.deepEqual(read('KEYS', 'key:1').reply, ['key:1']);
+    } finally {
+      coldLimits.reads = usual;
+    }
+  });
+
+  it('are too many for one write or transaction, but not for a read', () => {
+    const usual = coldLimits.reads;
+    coldLimits.reads = 300;
+    const { coldForecast } = cold.machine;
+    const isRefused = (...words: string[]): boolean => {
+      const args = words.map(toBuffer);
+      return coldForecast.refusalOf(findCommand(args[0]!)!, 0, args) !== undefined;
+    };
+    const sets = names(301).map((name) => ({ db: 0, args: ['SET', name, 'v'].map(toBuffer) }));
+    try {
+      assert(isRefused('DEL', ...names(301)));
+      assert(!isRefused('DEL', ...names(300), ...names(100, count)));
+      assert(!isRefused('MGET', ...names(301)));
+      assert.match(String(coldForecast.refusalOfTransaction(sets)?.text), /^OOM/);
+      assert.equal(coldForecast.refusalOfTransaction(sets.slice(1)), undefined);
+      assert.equal(cold.memory.cold.reads, 0);
     } finally {
       coldLimits.reads = usual;
     }

@@ -1,7 +1,7 @@
 // Finds out before a command is logged whether it would search far into a list that is on disk.
 //
-// Only the search itself can tell where it ends, so its beginning is tried here. The caller's thread
-// waits for that. The command then finds those pages in memory.
+// Only the search itself can tell where it ends, so its beginning is tried here. The caller's
+// thread waits for that. The command then finds those pages in memory.
 
 import type { Buffer } from 'node:buffer';
 import { parseInteger } from '../../../base/integers.js';
