@@ -4,6 +4,7 @@ import { recordLimits } from '../../../sqlite-sm/base/budget.js';
 import { findCommand, isDamage, MemoryBudget, raiseVersionArgs } from '../../../sqlite-sm/index.js';
 import { segmentLimits } from '../../../sqlite-sm/keyspace/containers/segment-cache.js';
 import { coldLimits } from '../../../sqlite-sm/machine/cold-limit.js';
+import { LiveState } from '../../../sqlite-sm/machine/live-state.js';
 import { Sqlite } from '../../../sqlite-sm/storage/driver.js';
 import { List } from '../../../sqlite-sm/types/list/list.js';
 import {
@@ -184,8 +185,10 @@ describe('A cold list', () => {
     cold.memory.limitBytes = 1;
     cold.machine.save();
     cold.machine.apply(cold.entry(encodeBatch([['LREM', 'q', '1', jobOf(23, 1100)]])));
-    const save = mock.method(cold.machine, 'save', () => {});
+    const save = mock.method(LiveState.prototype, 'save', () => {});
     cold.stepped.pass(1);
+    assert(cold.machine.savedIndex < cold.machine.appliedIndex, 'The removal is not saved');
+    assert(cold.memory.cold.total('coldBytes') > 90 * 1100, 'Its neighbours have left memory');
     save.mock.restore();
     const left = Array.from({ length: 100 }, (_, id) => id).filter((id) => id !== 23 && id !== 51);
     assert.deepEqual(
