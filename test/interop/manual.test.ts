@@ -19,6 +19,7 @@ const notRun: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'docs/benchmarks.md': {
     'npm run load': 'It is a measurement of a minute',
     'npm run soak': 'It is a measurement of half an hour. .ci/long has a shorter one',
+    'dist/bench/beyond-memory/main.js': 'It is a measurement of an hour',
   },
   'docs/clients.md': { sentinelPassword: 'It is a fragment. sentinel.test.ts has such clients' },
   'docs/cluster.md': {
