@@ -267,6 +267,12 @@ describe('holt cli with three servers and TLS [slow]', function () {
 
     // An operator needs the shell most when the majority is lost.
     await servers[1]!.stop();
+    // A command that is typed before the shell has seen the end of its connection is not repeated.
+    const sockets = `ss -Htn state established state close-wait dst ${addresses[1]}`;
+    await eventually(
+      'the shells have closed their sockets',
+      async () => (await sh(sockets)) === '',
+    );
     await idle.type('info server\r', `reconnected to ${addresses[2]}`, 'redis_version');
   });
 });
