@@ -24,6 +24,9 @@ type Later =
   | 'extendedSearch'
   | 'suggestions'
   | 'shapesAndPayloads'
+  | 'longDeclaredKeys'
+  | 'streamNodeBytes'
+  | 'valkey92Payloads'
   | 'unicodeWords'
   | 'coldLists'
   | 'coldMembers';
