@@ -63,7 +63,7 @@ export function refusalOfColdCommand(
   db: number,
   args: readonly Buffer[],
 ): ErrorReply | undefined {
-  if (isLongSearch(keyspace, command, db, args)) return searchTooLong;
+  if (triedBytesOf(keyspace, command, db, args) === Infinity) return searchTooLong;
   let reads = coldReadsOf(keyspace, command, db, args);
   // Only its own connection waits for the keys of a read.
   if (command.isWrite && args.length > coldLimits.reads) {
@@ -83,7 +83,10 @@ export function refusalOfColdTransaction(
   for (const { db, args } of calls) {
     const command = commands.find(args[0]!);
     if (command === undefined || !arityFits(command, args.length)) continue;
-    if (isLongSearch(keyspace, command, db, args)) return searchTooLong;
+    const triedBytes = triedBytesOf(keyspace, command, db, args);
+    if (triedBytes === Infinity) return searchTooLong;
+    // Otherwise the trials of thousands of searches would block the leader.
+    reads += triedBytes / inOneRead.bytes;
     reads += coldReadsOf(keyspace, command, db, args) + coldKeysAmong(keyspace, command, db, args);
     if (reads > coldLimits.reads) return tooManyReads;
   }
@@ -94,28 +97,29 @@ function mayHaveLongColdList({ large }: Keys): boolean {
   return large.coldBytes > coldLimits.searchedBytes;
 }
 
-function isLongSearch(
+/** As `CollectionDefinition.searchedBytes`, but 0 unless much of the list is cold. */
+function triedBytesOf(
   keyspace: Keyspace,
   command: Command,
   db: number,
   given: readonly Buffer[],
-): boolean {
+): number {
   const keys = keyspace.databases.all[db];
-  if (keys === undefined || !mayHaveLongColdList(keys)) return false;
-  if (!searchCommandNames.has(command.name)) return false;
+  if (keys === undefined || !mayHaveLongColdList(keys)) return 0;
+  if (!searchCommandNames.has(command.name)) return 0;
   const args = plainArguments(given);
   const entry = keys.findInMemory(args[1]!);
-  if (entry < 0 || keys.type(entry) === stringType) return false;
+  if (entry < 0 || keys.type(entry) === stringType) return 0;
   const coldBytes = keys.large.get(keys.collection(entry))?.coldBytes ?? 0;
-  if (coldBytes <= coldLimits.searchedBytes) return false;
-  const { searchesBeyond } = collectionDefinitionOf(keys.type(entry));
+  if (coldBytes <= coldLimits.searchedBytes) return 0;
+  const { searchedBytes } = collectionDefinitionOf(keys.type(entry));
   const value = keyspace.collections.at(keys, entry);
   try {
-    return searchesBeyond?.(value, args, coldLimits.triedBytes) === true;
+    return searchedBytes?.(value, args, coldLimits.triedBytes) ?? 0;
   } catch (thrown) {
     if (thrown instanceof ColdMiss) throw thrown;
     // The command meets the same damage, and reports it.
-    return false;
+    return 0;
   }
 }
 

@@ -87,10 +87,10 @@ export interface CollectionDefinition<Value extends Collection = Collection>
    */
   coldReads?(value: Value, args: readonly Buffer[], key: Buffer): number;
   /**
-   * Whether a command that looks for an element would pass more than so many bytes of the value. It
-   * may read that much to find out. Only the number of the arguments is validated.
+   * The bytes that a command passes in its search for an element, or infinity if they exceed
+   * `bytesMax`. It may read that much to find out. Only the number of the arguments is validated.
    */
-  searchesBeyond?(value: Value, args: readonly Buffer[], byteLength: number): boolean;
+  searchedBytes?(value: Value, args: readonly Buffer[], bytesMax: number): number;
   /** Replaces the key at a Redis replica by this value, without an expiry. */
   replicate(log: EffectWriter, key: NamedKey, value: Value): void;
 }

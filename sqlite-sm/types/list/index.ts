@@ -7,7 +7,7 @@ import { popMany, restore, rewrite, withoutBlocking } from '../shared/effects.js
 import { rebuildByAdding } from '../shared/rebuild.js';
 import { blockingListCommands } from './commands/blocking.js';
 import { coldElements } from './commands/cold-elements.js';
-import { searchesBeyond } from './commands/cold-search.js';
+import { searchedBytes } from './commands/cold-search.js';
 import { listElementCommands } from './commands/elements.js';
 import { type List, listType } from './list.js';
 import { dumpList, exportLists, listRdbTypes, loadList } from './rdb.js';
@@ -30,7 +30,7 @@ export const listDefinition: CollectionDefinition<List> = {
     return true;
   },
   coldData: coldElements,
-  searchesBeyond,
+  searchedBytes,
   verbatimWrites: 'linsert lmove lpop lpush lpushx lrem lset ltrim rpop rpoplpush rpush rpushx',
   effectRules: {
     'blpop brpop': withoutBlocking,

@@ -313,6 +313,14 @@ describe('A cold list', () => {
       assert.match(String(cold.machine.coldForecast.refusalOfTransaction(calls)?.text), /^OOM/);
     });
 
+    it('refuses a transaction whose short searches add up', () => {
+      coldLimits.reads = 100;
+      const { coldForecast } = cold.machine;
+      const searches = (count: number) => Array(count).fill(callOf(`LPOS q ${jobOf(200)}`));
+      assert.equal(coldForecast.refusalOfTransaction(searches(10)), undefined);
+      assert.match(String(coldForecast.refusalOfTransaction(searches(30))?.text), /^OOM/);
+    });
+
     it('completes a search that was logged, and does not affect a shorter list', () => {
       assert.equal(run(`LREM q 0 ${jobOf(3000)}`), 1);
       cold.run(...fillList('short', 0, 1500));

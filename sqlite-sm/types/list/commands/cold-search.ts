@@ -24,13 +24,14 @@ interface Search {
   readonly lengthMax: number;
 }
 
-/** As `CollectionDefinition.searchesBeyond`. */
-export function searchesBeyond(list: List, args: readonly Buffer[], byteLength: number): boolean {
+/** As `CollectionDefinition.searchedBytes`. */
+export function searchedBytes(list: List, args: readonly Buffer[], bytesMax: number): number {
   const elements = list.quicklist;
   const search = searchOf(args);
-  if (elements === undefined || search === undefined) return false;
+  if (elements === undefined || search === undefined) return 0;
   const { isBackwards, matchesMax, lengthMax } = search;
-  if (matchesMax === Infinity && lengthMax === Infinity) return elements.byteLength > byteLength;
+  const isWhole = matchesMax === Infinity && lengthMax === Infinity;
+  if (isWhole && elements.byteLength > bytesMax) return Infinity;
   const sought = packElement(search.element);
   const passed = { matches: 0, length: 0, byteLength: 0 };
   const hasEnded = (): boolean => passed.matches >= matchesMax || passed.length >= lengthMax;
@@ -38,14 +39,14 @@ export function searchesBeyond(list: List, args: readonly Buffer[], byteLength: 
     if (isElement(bytes, start, end, sought)) passed.matches += 1;
     passed.length += 1;
     passed.byteLength += end - start;
-    return !hasEnded() && passed.byteLength <= byteLength;
+    return !hasEnded() && passed.byteLength <= bytesMax;
   };
   const walk = isBackwards ? walkBackwards : walkForwards;
   const first = isBackwards ? elements.length - 1 : 0;
   elements.reader.walkBlocks(first, isBackwards, (bytes, start, end) =>
     walk(bytes, start, end, onElement),
   );
-  return !hasEnded() && passed.byteLength > byteLength;
+  return hasEnded() || passed.byteLength <= bytesMax ? passed.byteLength : Infinity;
 }
 
 /** Undefined for other commands, and for arguments that the command rejects before it searches. */
