@@ -1,8 +1,8 @@
 // Predicts from their keys which cold data commands are going to read. A wrong prediction costs
 // time, but changes no result.
 //
-// It reads nothing itself. So the long value of a cold key is predicted only once the key is
-// loaded.
+// A prediction reads nothing, so the long value of a cold key is predicted only once the key is
+// loaded. The check for a refusal may read the beginning of a search in a long cold list.
 
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
