@@ -214,6 +214,8 @@ export const adminCommands = [
     name: 'config',
     since: '2.0.0',
     summary: 'Show and change options.',
+    // Otherwise a new `maxmemory` would be compared with data that lacks the client's last SET.
+    showsState: true,
     subcommands,
   }),
   {

@@ -53,7 +53,10 @@ export interface ServerCommand extends CommandFacts {
   readonly isBarrier?: true;
   /** Whether these arguments prove by themselves that their sender may use it. */
   readonly needsNoUser?: (context: ServerContext, args: readonly Buffer[]) => boolean;
-  /** It shows the state without being a read, so it waits until its client's writes are applied. */
+  /**
+   * It depends on the state without being a read, so it waits until its client's writes are
+   * applied.
+   */
   readonly showsState?: true;
   /**
    * It waits until its client's earlier writes are answered, as when other clients may notice it.

@@ -48,6 +48,15 @@ describe('A pipeline that repeats a write', () => {
     );
   });
 
+  it("changes maxmemory only when the client's answered writes are applied", () => {
+    // The followers have committed a SET, which the leader's own disk does not have yet.
+    client.connection.session.lastWriteIndex = 1;
+    assert.equal(client.send('CONFIG SET maxmemory 1'), '');
+    assert.equal(client.connection.holdReason, 'apply');
+    assert.equal(gate.settings.values.maxmemory, 0);
+    assert.equal(gate.connect().send('CONFIG SET maxmemory 2'), '+OK');
+  });
+
   it('refuses a wrong arity and a long key in their places', () => {
     const long = 'k'.repeat(limits.keyBytesMax + 1);
     assert.match(
