@@ -57,12 +57,18 @@ process.on('SIGTERM', () => mocha.kill('SIGTERM'));
 // Mocha reports a crashed worker at the end, thousands of lines after V8 has printed the reason.
 const fatalLengthMax = 8000;
 let fatal = '';
+// A failure often causes later ones, and the logs of their servers push it out of sight.
+let firstFailure: string | undefined;
 mocha.stderr.setEncoding('utf8').on('data', (text: string) => {
   process.stderr.write(text);
+  firstFailure ??= /^Failure in ".{0,1500}/ms.exec(text)?.[0];
   const start = fatal === '' ? text.search(/^(# Fatal|FATAL ERROR)/m) : 0;
   if (start >= 0 && fatal.length < fatalLengthMax) fatal += text.slice(start);
 });
 mocha.on('exit', (code) => {
+  if (code !== 0 && firstFailure !== undefined) {
+    console.error(`The first failure of this run:\n${firstFailure}`);
+  }
   if (code !== 0 && fatal !== '') {
     console.error(`A process has crashed during this run:\n${fatal.slice(0, fatalLengthMax)}`);
   }
