@@ -287,6 +287,11 @@ export class SqliteStateMachine {
     return this.#state.valueMemory.dataBytes;
   }
 
+  /** @internal `dataBytes` of the state that live.db has. Undefined while the file changes. */
+  get savedDataBytes(): number | undefined {
+    return this.#state.savedDataBytes;
+  }
+
   /** @internal Writes should wait, because changed collections are far beyond the memory limit. */
   get awaitsWriteBack(): boolean {
     const isExcessive = this.#state.valueMemory.excessBatches > excessBatchesMax.forWrites;

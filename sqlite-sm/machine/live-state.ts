@@ -102,6 +102,7 @@ export class LiveState {
   #lastStamp = 0;
   /** The last entry that live.db includes. */
   #savedIndex = 0;
+  #savedDataBytes = 0;
   /** The total of the write-back's `counter` when the last snapshot was begun. */
   #snapshotChanges = 0;
   /** Called when the write-back under way is committed. */
@@ -189,6 +190,12 @@ export class LiveState {
 
   get savedIndex(): number {
     return this.#savedIndex;
+  }
+
+  /** As `SqliteStateMachine.savedDataBytes`. */
+  get savedDataBytes(): number | undefined {
+    const isSettled = this.#status === 'open' && !this.#writeBack.isUnderWay;
+    return isSettled ? this.#savedDataBytes : undefined;
   }
 
   get changesSinceSnapshot(): number {
@@ -297,6 +304,7 @@ export class LiveState {
     this.#status = 'open';
     this.changes.onLoaded();
     this.valueMemory.look();
+    this.#savedDataBytes = this.valueMemory.dataBytes;
     this.#valueFetch.begin();
   }
 
@@ -321,10 +329,12 @@ export class LiveState {
     this.#isSaveDue = this.isMidEntry;
     if (this.#isSaveDue || this.#writeBack.isUnderWay) return;
     const index = this.#appliedIndex;
+    const { dataBytes } = this.valueMemory;
     this.#pace.onBegun();
     const compare = this.#beginScrub();
     const onSaved = (): void => {
       this.#savedIndex = index;
+      this.#savedDataBytes = dataBytes;
       if (this.#status === 'open') compare?.();
       this.#tellWaiting();
       if (this.#status === 'open') this.valueMemory.look();

@@ -44,6 +44,18 @@ describe('Values beyond the memory for them', () => {
     assert(budget.usedBytes <= limitBytes);
   });
 
+  it('count as saved once a write-back has them, also after a start', async () => {
+    for (let i = 0; i < 30; i++) harness.run('SET', `key:${i}`, 'v'.repeat(100_000));
+    const { dataBytes, savedDataBytes } = harness.machine;
+    assert(dataBytes > limitBytes && savedDataBytes! < dataBytes);
+    await comeToRest();
+    harness.run('SET', 'later', 'v'.repeat(100_000));
+    assert.equal(harness.machine.savedDataBytes, dataBytes);
+    harness.reopen({ memory: budget });
+    assert(harness.machine.dataBytes > dataBytes);
+    assert.equal(harness.machine.savedDataBytes, harness.machine.dataBytes);
+  });
+
   it('are dropped by an idle machine when another one needs the memory', async () => {
     for (let i = 0; i < 150; i++) harness.run('SET', `key:${i}`, 'v'.repeat(10_000));
     await comeToRest();

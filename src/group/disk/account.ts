@@ -28,6 +28,8 @@ export interface DiskReading {
   readonly totalBytes: number;
   /** Keys and values, whether or not live.db has them yet. */
   readonly dataBytes: number;
+  /** Those that live.db has. Undefined while a write-back changes it. */
+  readonly savedDataBytes?: number | undefined;
   readonly liveBytes: number;
   readonly walBytes: number;
   readonly newestSnapshotBytes: number;
@@ -68,6 +70,8 @@ export class DiskAccount {
   #fitsData = true;
   /** The most data that live.db has held at its present size. */
   #mostDataBytes = 0;
+  /** The size of live.db and of the data in it, when no write-back was last under way. */
+  #saved = { liveBytes: 0, dataBytes: 0 };
   /** What data and logs took when the room ran out; undefined while there is some. */
   #claimedAtShortage: number | undefined;
   #usedReserveBytes = 0;
@@ -147,7 +151,7 @@ export class DiskAccount {
     const minFreeBytes = this.#options.minFreeBytes();
     const hasShrunk = reading.liveBytes < (this.#balance?.reading.liveBytes ?? 0);
     this.#mostDataBytes = Math.max(reading.dataBytes, hasShrunk ? 0 : this.#mostDataBytes);
-    const own = claimsOf(reading);
+    const own = claimsOf(reading, this.#databaseBytesOf(reading));
     const total = this.#options.row.exchange(own);
     const capacityBytes = this.#gauge.measure(reading.freeBytes, total.usedBytes, nowMs);
     const plan = planDisk(capacityBytes, total, minFreeBytes);
@@ -188,6 +192,18 @@ export class DiskAccount {
     return why && `the disk has no room for it: ${why}`;
   }
 
+  /**
+   * The size of live.db once it has all data. Only the data that it lacks is estimated, because an
+   * error counts three times: for the file, its snapshot and the next one.
+   */
+  #databaseBytesOf({ dataBytes, savedDataBytes, liveBytes }: DiskReading): number {
+    if (savedDataBytes !== undefined) this.#saved = { liveBytes, dataBytes: savedDataBytes };
+    const growthBytes = Math.max(0, dataBytes - this.#saved.dataBytes);
+    const grownBytes = this.#saved.liveBytes + databasePerDataByte * growthBytes;
+    // After deletes, new data first fills the free pages of the file.
+    return Math.max(liveBytes, Math.min(grownBytes, databasePerDataByte * dataBytes));
+  }
+
   #judgeFit({ allowanceBytes, reading }: Balance, minFreeBytes: number): boolean {
     // live.db keeps its size when keys are deleted. New keys then use its free pages, so they are
     // accepted as long as the log has any room to work in.
@@ -206,9 +222,8 @@ export class DiskAccount {
   }
 }
 
-function claimsOf(reading: DiskReading): Claims {
+function claimsOf(reading: DiskReading, databaseBytes: number): Claims {
   const { liveBytes, walBytes, keptSnapshotBytes, unfinishedBytes, log, historyBytes } = reading;
-  const databaseBytes = Math.max(liveBytes, databasePerDataByte * reading.dataBytes);
   // Otherwise the data could grow until the next snapshot fits, but the one after it does not.
   const snapshotGrowthBytes = Math.max(0, databaseBytes - reading.newestSnapshotBytes);
   const ofSnapshots = keptSnapshotBytes + (unfinishedBytes ?? 0);

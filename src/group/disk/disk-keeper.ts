@@ -47,7 +47,7 @@ export interface DiskKeeperOptions {
   readonly minFreeBytes: () => number;
   readonly journal: Storage['journal'];
   readonly store: Pick<SnapshotStore, 'all' | 'newest' | 'superseded'>;
-  readonly machine: Pick<SqliteStateMachine, 'dataBytes' | 'hurrySnapshot'>;
+  readonly machine: Pick<SqliteStateMachine, 'dataBytes' | 'savedDataBytes' | 'hurrySnapshot'>;
   readonly history: {
     readonly byteLength: number;
     /** The history together with the log may take this much. */
@@ -250,6 +250,7 @@ export class DiskKeeper implements LogSpace, Backlog {
       // It may have been published while it was measured.
       unfinishedBytes: this.#hasUnfinished ? (found.unfinishedBytes ?? 0) : undefined,
       dataBytes: machine.dataBytes,
+      savedDataBytes: machine.savedDataBytes,
       newestSnapshotBytes: bytesOf(store.all.slice(-1)),
       keptSnapshotBytes: bytesOf(store.all) - supersededBytes,
       log: journal.diskUse,

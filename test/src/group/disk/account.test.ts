@@ -22,6 +22,7 @@ class Replica {
   nowMs = 0;
   files = {
     dataBytes: 900 * MiB,
+    savedDataBytes: undefined as number | undefined,
     liveBytes: GiB,
     snapshotBytes: GiB,
     unfinishedBytes: undefined as number | undefined,
@@ -80,6 +81,20 @@ describe('The disk account', () => {
 
   it('counts data that was applied and is not in live.db yet', () => {
     assert(new Replica(6 * GiB).update({ dataBytes: 1.5 * GiB }).isLow);
+  });
+
+  it('estimates the size of live.db only for the data that it does not have yet', () => {
+    const replica = new Replica(6 * GiB);
+    const databaseMiBAfter = (change: Partial<Replica['files']>): number =>
+      Math.round(replica.update(change).balance!.own.databaseBytes / MiB);
+    assert.equal(databaseMiBAfter({ dataBytes: 1000 * MiB }), 1100);
+    assert.equal(databaseMiBAfter({ savedDataBytes: 1000 * MiB }), 1024);
+    assert.equal(databaseMiBAfter({ dataBytes: 1100 * MiB }), 1134);
+    // What a write-back under way has added to the file is not counted twice.
+    assert.equal(databaseMiBAfter({ savedDataBytes: undefined, liveBytes: 1100 * MiB }), 1134);
+    assert.equal(databaseMiBAfter({ savedDataBytes: 1100 * MiB, liveBytes: 1126 * MiB }), 1126);
+    // New data after deletes needs no new pages.
+    assert.equal(databaseMiBAfter({ savedDataBytes: 0, dataBytes: 500 * MiB }), 1126);
   });
 
   it('gives up spares before history, and history before the log is slowed', () => {
