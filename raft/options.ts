@@ -33,7 +33,9 @@ export interface RaftOptions {
   /** Commands in one entry. Limits the time for which applying it blocks the loop. */
   readonly entryCommandsMax: number;
   /**
-   * Appends under way to one follower. 4 is enough to hide the round trip; more would only queue.
+   * Appends under way to one follower. They have to cover what a busy leader proposes in a round
+   * trip, with some to spare: 1,000 clients with values of 4 KiB fill eight appends at a time. With
+   * a smaller window, a follower that has once fallen behind never catches up.
    */
   readonly inFlightAppendsMax: number;
   readonly inFlightBytesMax: number;
@@ -100,7 +102,7 @@ export const defaultRaftOptions: RaftOptions = Object.freeze({
   maxSegmentFileSize: 64 * MiB,
   entryBytesMax: 256 * 1024,
   entryCommandsMax: 1024,
-  inFlightAppendsMax: 4,
+  inFlightAppendsMax: 16,
   inFlightBytesMax: 16 * MiB,
   catchupMargin: 100,
   uncertainAfterMilliseconds: 1500,

@@ -30,7 +30,7 @@ export function withFiniteDisks(plan: Plan, seed: number, { disks }: PlanChanges
     raft: {
       ...plan.raft,
       entryBytesMax: floodCommandBytes,
-      inFlightAppendsMax: 4,
+      inFlightAppendsMax: 16,
       snapshotMinLogSize: 1024 * MiB,
       snapshotPeriodSeconds: 3600,
     },
