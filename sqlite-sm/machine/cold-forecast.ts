@@ -34,6 +34,8 @@ const ignoringValues = new Set(
 );
 
 export class ColdForecast {
+  /** A running total of the bytes that the checks for a refusal have searched in lists. */
+  triedBytes = 0;
   readonly #commands: CommandTable;
   readonly #keyspace: () => Keyspace;
 
@@ -59,11 +61,11 @@ export class ColdForecast {
 
   /** As in cold-limit.ts. The number of the arguments must fit the command. */
   refusalOf(command: Command, db: number, args: readonly Buffer[]): ErrorReply | undefined {
-    return refusalOfColdCommand(this.#keyspace(), command, db, args);
+    return refusalOfColdCommand(this.#keyspace(), command, db, args, this);
   }
 
   refusalOfTransaction(calls: readonly Call[]): ErrorReply | undefined {
-    return refusalOfColdTransaction(this.#keyspace(), this.#commands, calls);
+    return refusalOfColdTransaction(this.#keyspace(), this.#commands, calls, this);
   }
 
   /** For a read outside the log. Nothing is fetched for one that is going to be refused. */

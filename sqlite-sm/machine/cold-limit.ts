@@ -41,6 +41,11 @@ export interface Call {
   readonly args: readonly Buffer[];
 }
 
+/** Counts the bytes that trials have searched. */
+export interface TrialTally {
+  triedBytes: number;
+}
+
 const tooManyReads = errorReply(
   'OOM This needs too many keys or members that are not in memory. Work on them in parts, ' +
     'with a scan or with shorter ranges',
@@ -62,8 +67,9 @@ export function refusalOfColdCommand(
   command: Command,
   db: number,
   args: readonly Buffer[],
+  tally?: TrialTally,
 ): ErrorReply | undefined {
-  if (triedBytesOf(keyspace, command, db, args) === Infinity) return searchTooLong;
+  if (triedBytesOf(keyspace, command, db, args, tally) === Infinity) return searchTooLong;
   let reads = coldReadsOf(keyspace, command, db, args);
   // Only its own connection waits for the keys of a read.
   if (command.isWrite && args.length > coldLimits.reads) {
@@ -77,13 +83,14 @@ export function refusalOfColdTransaction(
   keyspace: Keyspace,
   commands: CommandTable,
   calls: readonly Call[],
+  tally?: TrialTally,
 ): ErrorReply | undefined {
   if (!hasColdLimits(keyspace)) return undefined;
   let reads = 0;
   for (const { db, args } of calls) {
     const command = commands.find(args[0]!);
     if (command === undefined || !arityFits(command, args.length)) continue;
-    const triedBytes = triedBytesOf(keyspace, command, db, args);
+    const triedBytes = triedBytesOf(keyspace, command, db, args, tally);
     if (triedBytes === Infinity) return searchTooLong;
     // Otherwise the trials of thousands of searches would block the leader.
     reads += triedBytes / inOneRead.bytes;
@@ -103,6 +110,7 @@ function triedBytesOf(
   command: Command,
   db: number,
   given: readonly Buffer[],
+  tally: TrialTally | undefined,
 ): number {
   const keys = keyspace.databases.all[db];
   if (keys === undefined || !mayHaveLongColdList(keys)) return 0;
@@ -115,7 +123,9 @@ function triedBytesOf(
   const { searchedBytes } = collectionDefinitionOf(keys.type(entry));
   const value = keyspace.collections.at(keys, entry);
   try {
-    return searchedBytes?.(value, args, coldLimits.triedBytes) ?? 0;
+    const bytes = searchedBytes?.(value, args, coldLimits.triedBytes) ?? 0;
+    if (tally !== undefined) tally.triedBytes += Math.min(bytes, coldLimits.triedBytes);
+    return bytes;
   } catch (thrown) {
     if (thrown instanceof ColdMiss) throw thrown;
     // The command meets the same damage, and reports it.

@@ -299,6 +299,7 @@ export class Dispatcher {
     }
     const route = routeOfCommand(this.#policy, session, command, keys, args);
     if (route.kind === 'here') {
+      if (replica?.postponesCheckOf(command)) return outcomes.hold(connection, 'overload');
       const refusal =
         versionRefusal(log, session, command, route.slot, args) ??
         replica?.refusalOf(command, session.database, args);

@@ -19,6 +19,7 @@ import {
   featureVersions,
   plainArguments,
   readKind,
+  searchCommandNames,
   setShortage,
   versionOfCommand,
   type WriteLimit,
@@ -36,6 +37,7 @@ import {
 import { limits } from '../options/index.js';
 import type { KeyWaiters } from './blocking/key-waiters.js';
 import type { Capacity } from './capacity/capacity.js';
+import type { TrialPause } from './cold/trial-pause.js';
 import type { GroupVersion } from './group-version.js';
 import { type RecordBuffer, SharedPermissions } from './shared-permissions.js';
 
@@ -58,6 +60,7 @@ export interface AdmissionOptions {
     SqliteStateMachine['coldForecast'],
     'mayRefuse' | 'mayRefuseTransactions' | 'refusalOf' | 'refusalOfTransaction'
   >;
+  readonly trials?: Pick<TrialPause, 'isOn' | 'onChecked'>;
 }
 
 export class Admission implements LocalReplica {
@@ -70,9 +73,11 @@ export class Admission implements LocalReplica {
   readonly #waiters: AdmissionOptions['waiters'];
   readonly #feeds: AdmissionOptions['feeds'];
   readonly #cold: AdmissionOptions['cold'];
+  readonly #trials: AdmissionOptions['trials'];
 
-  constructor({ log, versions, capacity, waiters, feeds, cold }: AdmissionOptions) {
+  constructor({ log, versions, capacity, waiters, feeds, cold, trials }: AdmissionOptions) {
     this.#cold = cold;
+    this.#trials = trials;
     this.#feeds = feeds;
     this.#waiters = waiters;
     this.#log = log;
@@ -109,7 +114,12 @@ export class Admission implements LocalReplica {
     if (changesAllKeys && this.#capacity.isHandingOver) return 'election';
     // The gate closes earlier for writes, but logged reads do not pass through it.
     if (this.#log.pendingBytes > limits.pendingBytesMax) return 'overload';
+    if (isWrite && this.#trials?.isOn === true) return 'overload';
     return isWrite && this.#capacity.holdsWrites() ? 'backpressure' : undefined;
+  }
+
+  postponesCheckOf(command: Command): boolean {
+    return this.#trials?.isOn === true && searchCommandNames.has(command.name);
   }
 
   /**
@@ -123,6 +133,7 @@ export class Admission implements LocalReplica {
     if (command.isScript) this.#pricePatterns(command, args);
     // A read is logged too, if it is pipelined behind a write.
     const ofCold = this.#cold?.refusalOf(command, db, args);
+    this.#trials?.onChecked();
     if (ofCold !== undefined || !command.isWrite) return ofCold;
     return this.#capacity.refusalOf(command, db, args) ?? this.#feeds?.refusalOf(command, db, args);
   }
@@ -151,6 +162,7 @@ export class Admission implements LocalReplica {
     // Without cold data the commands need not be decoded.
     if (this.#cold?.mayRefuseTransactions === true) {
       const refusal = this.#cold.refusalOfTransaction(transaction.dataCommands);
+      this.#trials?.onChecked();
       if (refusal !== undefined) return refusal;
     }
     if (!this.isVersionInUse(featureVersions.pricedPatterns)) {

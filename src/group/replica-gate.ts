@@ -19,6 +19,7 @@ import type { Measurements } from '../statistics/index.js';
 import { Admission } from './admission.js';
 import { KeyWaiters } from './blocking/key-waiters.js';
 import type { Capacity } from './capacity/capacity.js';
+import { TrialPause } from './cold/trial-pause.js';
 import { ConfirmedReads } from './confirmed-reads.js';
 import type { GroupVersion } from './group-version.js';
 import type { PortEvents } from './port-events.js';
@@ -164,6 +165,7 @@ export class ReplicaGate {
       waiters: this.keys,
       feeds: machine.feeds,
       cold: machine.coldForecast,
+      trials: new TrialPause({ cold: machine.coldForecast, timers, onEnd: () => this.onSpace() }),
     });
     this.links = new LinkPort({
       ...options,

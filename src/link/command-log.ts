@@ -41,6 +41,8 @@ export interface LocalReplica extends CommandLog {
   readonly isServing: boolean;
   readonly appliedIndex: number;
   delayOf(isWrite: boolean, changesAllKeys: boolean): Delay | undefined;
+  /** `refusalOf` may take long for this command, and others need a turn first. As `overload`. */
+  postponesCheckOf(command: Command): boolean;
   refusalOf(command: Command, db: number, args: readonly Buffer[]): ErrorReply | undefined;
   /** The refusal for a transaction that may need more memory or disk space. */
   readonly refusalOfGrowth: ErrorReply | undefined;

@@ -313,6 +313,14 @@ describe('A cold list', () => {
       assert.match(String(cold.machine.coldForecast.refusalOfTransaction(calls)?.text), /^OOM/);
     });
 
+    it('counts the bytes that trials have searched, whether or not they end', () => {
+      const { coldForecast } = cold.machine;
+      assert(isRefused('LREM q 1 missing'));
+      assert.equal(coldForecast.triedBytes, 50_000);
+      assert.equal(coldForecast.refusalOfTransaction([callOf(`LPOS q ${jobOf(100)}`)]), undefined);
+      assert(coldForecast.triedBytes > 60_000 && coldForecast.triedBytes < 100_000);
+    });
+
     it('refuses a transaction whose short searches add up', () => {
       coldLimits.reads = 100;
       const { coldForecast } = cold.machine;

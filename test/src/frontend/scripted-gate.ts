@@ -20,6 +20,7 @@ import { Dispatcher } from '../../../src/frontend/dispatcher.js';
 import type { ServerContext } from '../../../src/frontend/server-context.js';
 import { KeyTracking } from '../../../src/frontend/subscriptions/key-tracking.js';
 import { Subscriptions } from '../../../src/frontend/subscriptions/subscriptions.js';
+import type { AdmissionOptions } from '../../../src/group/admission.js';
 import {
   type PendingCommand,
   type PendingRead,
@@ -175,7 +176,7 @@ export class Gate {
   reads: PendingRead[] = [];
   readonly #password: string;
 
-  constructor(password = '') {
+  constructor(password = '', admission: Partial<AdmissionOptions> = {}) {
     this.#password = password;
     const { settings } = this;
     this.users = new Users(commandRights, password);
@@ -184,6 +185,7 @@ export class Gate {
       this,
       { disk: this.disk, flow: scriptedFlow(() => this.holdsWrites) },
       () => this.refusalOfScripts,
+      admission,
     );
     this.admission = replica;
     this.dispatcher = new Dispatcher({

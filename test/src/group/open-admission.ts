@@ -7,8 +7,10 @@ export function admissionTo(
   log: Omit<AdmissionOptions['log'], 'requestReportedRead'>,
   capacityOptions: Partial<CapacityOptions> = {},
   refusalOfScripts: Admission['refusalOfTransaction'] = () => undefined,
+  more: Partial<AdmissionOptions> = {},
 ): Admission {
   return new Admission({
+    ...more,
     log: Object.assign(log, { requestReportedRead: log.requestRead }),
     versions: {
       has: () => true,
