@@ -59,6 +59,11 @@ const checkMsMin = 5;
 /** Above the threshold, the process may grow by this share of it between two collections. */
 const regrowthShare = 1 / 8;
 const evictingRegrowthShare = 1 / 16;
+/**
+ * A gradual collection usually ends within this time, and the process may grow by the larger share
+ * meanwhile. Finishing it at once would pause the server for two collections in a row.
+ */
+const gradualMs = 400;
 /** Buffers, threads and the allocator need about so much for each byte of values. */
 const overheadShare = 3 / 4;
 /** A busy server needs this much besides its values, however few they are. */
@@ -75,7 +80,8 @@ export class MemoryRelease {
   #passesLeft = 0;
   #idlePeriods = 0;
   #isTrimDue = false;
-  #isCollecting = false;
+  /** When the gradual collection began that is under way. */
+  #collectingSinceMs: number | undefined;
   #isOverheadDue = false;
   #restUntilMs = 0;
   #periodStartMs = 0;
@@ -99,12 +105,15 @@ export class MemoryRelease {
     this.#leastBytes = Math.min(this.#leastBytes, bytes);
     const collectAtBytes = this.#collectAtBytes();
     const isNearLimit = collectAtBytes === this.#options.shares.collectAtBytes;
-    const regrowthBytes = collectAtBytes * (isNearLimit ? regrowthShare : evictingRegrowthShare);
+    const sinceMs = this.#collectingSinceMs;
+    const endsSoon = sinceMs !== undefined && monotonicMs() - sinceMs < gradualMs;
+    const share = isNearLimit || endsSoon ? regrowthShare : evictingRegrowthShare;
+    const regrowthBytes = share * collectAtBytes;
     const freeBytes = Math.max(collectAtBytes, this.#leastBytes + regrowthBytes) - bytes;
     if (freeBytes <= 0) {
       this.#leastBytes = bytes;
       // If garbage comes faster than a gradual collection goes, that is finished at once.
-      if (isNearLimit || this.#isCollecting) this.#collect();
+      if (isNearLimit || sinceMs !== undefined) this.#collect();
       else this.#collectGradually();
     } else if (monotonicMs() - this.#periodStartMs >= passMs) this.#endPeriod(bytes);
     const waitMs = Math.min(Math.max(freeBytes / bytesPerMsMax, checkMsMin), passMs);
@@ -162,9 +171,9 @@ export class MemoryRelease {
   }
 
   #collectGradually(): void {
-    this.#isCollecting = true;
+    this.#collectingSinceMs = this.#options.monotonicMs();
     this.#options.collectGradually(() => {
-      this.#isCollecting = false;
+      this.#collectingSinceMs = undefined;
       this.#isTrimDue = true;
     });
   }

@@ -91,6 +91,20 @@ describe('Unused memory', () => {
     assert(process.peak < 750, `${process.peak} MiB`);
   });
 
+  it('is left to a gradual collection that has only just begun, unless it grows much', () => {
+    const collectionsAfter = (burst: number, seconds: number): number => {
+      const process = Object.assign(new Process(), { data: 400, rate: 0.03, isBusy: true });
+      Object.assign(process, { hasColdData: true, hasSlowCollector: true });
+      while (process.gradualCollections === 0) process.run(0.001);
+      Object.assign(process, { rate: 0, garbage: process.garbage + burst });
+      process.run(seconds);
+      return process.collections;
+    };
+    assert.equal(collectionsAfter(60, 0.3), 0);
+    assert.equal(collectionsAfter(60, 0.5), 1);
+    assert.equal(collectionsAfter(100, 0.1), 1);
+  });
+
   it('is returned when the server becomes idle, and an idle server is then left alone', () => {
     const process = new Process();
     process.run(30);
