@@ -140,12 +140,12 @@ describe('Elements that have left memory with their names', () => {
       const refused = `HGETALL hash, SMEMBERS set, SORT set ALPHA STORE to, SUNIONSTORE to a set,
         ZUNIONSTORE to 1 zset, SORT zset, ZRANGE zset 0 -1, ZRANGESTORE to zset 0 400,
         ZRANGEBYSCORE zset 0 400, ZPOPMIN zset 400, ZMPOP 1 zset MAX COUNT 400, SPOP set 30,
-        DUMP hash, DUMP zset, COPY zset to,
+        DUMP hash, DUMP zset, COPY zset to, ZREMRANGEBYRANK zset 0 -1, ZREMRANGEBYSCORE zset 0 inf,
         ZINTERSTORE to 2 set zset, SDIFF set a, ZINTERCARD 2 zset set`;
       const taken = `SINTER set missing, SDIFFSTORE set missing set, COPY a set REPLACE,
         HLEN hash, SUNIONSTORE set a, ZUNIONSTORE zset 1 a, ZRANGE zset 0 200,
         SORT zset BY nosort LIMIT 0 9, SORT a STORE zset, ZPOPMAX zset 200, SPOP set, DEL hash,
-        ZREMRANGEBYRANK zset 0 -1, ZRANGEBYSCORE zset -inf +inf LIMIT 0 9, ZRANGE zset a b,
+        ZREMRANGEBYRANK zset 0 4000, ZRANGEBYSCORE zset -inf +inf LIMIT 0 9, ZRANGE zset a b,
         ZMPOP x y z, ZUNIONSTORE to 9 a, SPOP set x`;
       assert.deepEqual(
         refused.split(/,\s+/).filter((text) => !isRefused(text)),
@@ -157,6 +157,33 @@ describe('Elements that have left memory with their names', () => {
     } finally {
       coldLimits.reads = usual;
     }
+  });
+
+  it('are refused to a long range of names, which is estimated without a read', () => {
+    cold.run('ZADD', 'tied', ...ids(count).flatMap((id) => ['0', `${id}`.padStart(4, '0')]));
+    evict();
+    const usual = coldLimits.reads;
+    coldLimits.reads = 300;
+    const isRefused = (text: string): boolean => {
+      const args = text.split(' ').map(toBuffer);
+      return cold.machine.coldForecast.refusalOf(findCommand(args[0]!)!, 0, args) !== undefined;
+    };
+    try {
+      const refused = `ZRANGEBYLEX tied - +, ZRANGEBYLEX tied [1000 (1400, ZREVRANGEBYLEX tied + [4,
+        ZRANGESTORE to tied [2 [3 BYLEX, ZREMRANGEBYLEX tied [0 +`;
+      const taken = `ZRANGEBYLEX tied - + LIMIT 0 200, ZRANGEBYLEX tied [1000 (1200,
+        ZRANGE tied [4900 [4800 BYLEX REV, ZREMRANGEBYLEX tied [1 +, ZRANGEBYLEX tied + -`;
+      const { reads } = cold.memory.cold;
+      assert.deepEqual(
+        refused.split(/,\s+/).filter((text) => !isRefused(text)),
+        [],
+      );
+      assert.deepEqual(taken.split(/,\s+/).filter(isRefused), []);
+      assert.equal(cold.memory.cold.reads, reads);
+    } finally {
+      coldLimits.reads = usual;
+    }
+    assert.equal(cold.runFetched('ZRANGESTORE', 'to', 'tied', '[1000', '(1200', 'BYLEX'), 200);
   });
 
   it('are fetched for an intersection or a difference with a small set', () => {

@@ -107,6 +107,18 @@ export class PagedRanks {
     return hot + first + before.length;
   }
 
+  /**
+   * About the rank of a name among elements whose details are equal, without a read. It is too low
+   * by at most a tie group. If details differ, the one in the middle is taken for all.
+   */
+  estimateBefore(name: Uint8Array): number {
+    const { byRank, ties } = this.#cold;
+    if (byRank.length === 0) return 0;
+    const middle = byRank.at(byRank.length >>> 1)[ofRanked.detail]!;
+    const hot = this.#hot.reduce((sum, part) => sum + part.rankedBefore(middle, name), 0);
+    return hot + byRank.countBefore(middle, ties.groupOf(name));
+  }
+
   // ---------------------------------------------------------------------------- ranges
 
   /** From one rank up to another, until the callback returns false. May throw `ColdMiss`. */

@@ -13,8 +13,10 @@ export interface Ranks {
   readonly end: number;
 }
 
+export type Ranked = Pick<SortedSet, 'count' | 'countBefore' | 'countBeforeByLex'>;
+
 /** Finds the ranks of a range in a sorted set. */
-export type Range = (set: SortedSet) => Ranks;
+export type Range = (set: Ranked) => Ranks;
 
 const notFloats = errorReply('ERR min or max is not a float');
 const notStrings = errorReply('ERR min or max not valid string range item');

@@ -5,7 +5,13 @@ import type { ColdData } from '../../../base/cold-data.js';
 import { parseInteger } from '../../../base/integers.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
 import { PagedElements } from '../../../keyspace/containers/paged/paged-elements.js';
-import { coldAmong, coldMembers, commandNameOf, memberReads } from '../../shared/cold-members.js';
+import {
+  coldAmong,
+  coldMembers,
+  commandNameOf,
+  inOneRead,
+  memberReads,
+} from '../../shared/cold-members.js';
 import type { SortedSet } from '../sorted-set.js';
 import { predictRanks } from './ranges.js';
 
@@ -25,7 +31,8 @@ export function* coldRanks(set: SortedSet, args: readonly Buffer[], key: Buffer)
   const { large } = set.data;
   if (!(large instanceof PagedElements)) return;
   const name = commandNameOf(args);
-  const ranks = ranksOf(set, name, args, key);
+  if (isRemoval(name)) return;
+  const ranks = ranksOf(set, large, name, args, key);
   if (ranks !== undefined) return yield* large.ranks.coldData(ranks.first, ranks.end);
   yield* coldMembers(set, args, key);
   // Queues of delayed jobs take the lowest scores in their scripts.
@@ -38,14 +45,26 @@ export function rankReads(set: SortedSet, args: readonly Buffer[], key: Buffer):
   const { large } = set.data;
   if (!(large instanceof PagedElements)) return 0;
   const name = commandNameOf(args);
-  const ranks = ranksOf(set, name, args, key);
+  const ranks = ranksOf(set, large, name, args, key);
   const count = ranks === undefined ? popOf(name, args)?.count : ranks.end - ranks.first;
-  return count === undefined ? memberReads(set, args, key) : coldAmong(large, count);
+  if (count === undefined) return memberReads(set, args, key);
+  return coldAmong(large, count) / (isRemoval(name) ? inOneRead.count : 1);
 }
 
-function ranksOf(set: SortedSet, name: string, args: readonly Buffer[], key: Buffer) {
+/** It reads no member, but removing a cold one takes about as long as reading one in order. */
+function isRemoval(name: string): boolean {
+  return name.startsWith('zremrangeby');
+}
+
+function ranksOf(
+  set: SortedSet,
+  large: PagedElements,
+  name: string,
+  args: readonly Buffer[],
+  key: Buffer,
+) {
   if (name === 'dump') return { first: 0, end: set.count };
-  if (name !== 'sort' && name !== 'sort_ro') return predictRanks(set, name, args, key);
+  if (name !== 'sort' && name !== 'sort_ro') return predictRanks(set, large, name, args, key);
   // With a pattern that sorts nothing, only the members within the limit are read.
   const by = args.findIndex((arg, at) => at > 1 && isWord(arg, 'by'));
   const isPart = by > 0 && !args[by + 1]?.includes('*') && args.some((it) => isWord(it, 'limit'));

@@ -14,6 +14,7 @@ import { isWord } from '../../../keyspace/command-api/arguments.js';
 import { unlessRemoved } from '../../../keyspace/command-api/event-rules.js';
 import { commandRows } from '../../../keyspace/command-api/rows.js';
 import { type DataCommand, firstKey, secondKey } from '../../../keyspace/command-api/table.js';
+import type { PagedElements } from '../../../keyspace/containers/paged/paged-elements.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
 import { type ScoredMember, type SortedSet, sortedSetType } from '../sorted-set.js';
 import {
@@ -21,6 +22,7 @@ import {
   parseRankRange,
   parseScoreRange,
   type Range,
+  type Ranked,
   type Ranks,
 } from './bounds.js';
 import { scoredMembers, storeMembers } from './replies.js';
@@ -96,7 +98,7 @@ function parse(
 }
 
 /** The ranks from the first one up to the end. */
-function ranksOf(set: SortedSet, wanted: Wanted): { readonly first: number; readonly end: number } {
+function ranksOf(set: Ranked, wanted: Wanted): { readonly first: number; readonly end: number } {
   const { by, range, isReverse, offset, limit } = wanted;
   const { count } = set;
   let { first, end } = range(set);
@@ -109,18 +111,26 @@ function ranksOf(set: SortedSet, wanted: Wanted): { readonly first: number; read
   return { first, end: first + length };
 }
 
-/** The commands whose ranks can be found without a read, unless they have the option BYLEX. */
 const predictedForms: Readonly<Record<string, Form>> = {
   zrange: {},
   zrangestore: { isStored: true },
   zrevrange: { by: 'rank', isReverse: true },
   zrangebyscore: { by: 'score', isReverse: false },
   zrevrangebyscore: { by: 'score', isReverse: true },
+  zrangebylex: { by: 'lex', isReverse: false },
+  zrevrangebylex: { by: 'lex', isReverse: true },
+  zremrangebyrank: { by: 'rank' },
+  zremrangebyscore: { by: 'score' },
+  zremrangebylex: { by: 'lex' },
 };
 
-/** For a forecast: the ranks that a command would return from this key. It reads nothing. */
+/**
+ * For a forecast: the ranks that a command would return or remove from this key. It reads nothing,
+ * so those of a range of names are an estimate.
+ */
 export function predictRanks(
   set: SortedSet,
+  paged: PagedElements,
   name: string,
   args: readonly Buffer[],
   key: Buffer,
@@ -130,11 +140,19 @@ export function predictRanks(
   if (form === undefined || !args[keyAt]!.equals(key)) return undefined;
   const { budget } = set.data.owner;
   const wanted = parse(budget, args.slice(keyAt + 1), form);
-  if ('kind' in wanted || wanted.by === 'lex') return undefined;
+  if ('kind' in wanted) return undefined;
+  const estimated: Ranked = {
+    count: set.count,
+    countBefore: (bound) => set.countBefore(bound),
+    countBeforeByLex: (bound) =>
+      bound.member === undefined
+        ? set.countBefore(bound)
+        : paged.ranks.estimateBefore(bound.member),
+  };
   let ranks: Ranks | undefined;
   // An entry may be paused, and must not pay for this.
   budget.free(() => {
-    ranks = ranksOf(set, wanted);
+    ranks = ranksOf(estimated, wanted);
   });
   return ranks;
 }
