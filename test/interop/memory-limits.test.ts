@@ -103,6 +103,27 @@ describe('A voter with less memory than its leader', () => {
     await takesWrites();
   });
 
+  it('leaves small keys on its disk that the leader has in memory', async () => {
+    const third = cluster.server(3);
+    const coldBytesOf = async (server: ServerUnderTest) =>
+      Number((await server.info('memory')).get('cold_data_bytes'));
+    const names = Array.from({ length: 10_000 }, (_, number) => `small:${number}`);
+    const valueAt = (name: string, round: number) => `${name} ${round}`.padEnd(200, '.');
+    // The second round overwrites what has left the memory of the small voter.
+    for (const round of [1, 2]) {
+      for (let at = 0; at < names.length; at += batch) {
+        const sets = names.slice(at, at + batch).map((name) => ['SET', name, valueAt(name, round)]);
+        assert.deepEqual(new Set(await client.pipeline(sets)), new Set(['OK']));
+      }
+      await eventually('they are cold there', async () => (await coldBytesOf(third)) > 1_000_000);
+    }
+    assert.equal(await coldBytesOf(leader), 0);
+    await cluster.converged();
+    for (let at = 0; at < names.length; at += batch) {
+      await client.pipeline(names.slice(at, at + batch).map((name) => ['DEL', name]));
+    }
+  });
+
   it('does not become a voter where it cannot hold the state, and the operator reads why', async () => {
     const third = cluster.server(3);
     await third.stop();
