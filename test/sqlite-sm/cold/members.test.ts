@@ -186,6 +186,28 @@ describe('Elements that have left memory with their names', () => {
     assert.equal(cold.runFetched('ZRANGESTORE', 'to', 'tied', '[1000', '(1200', 'BYLEX'), 200);
   });
 
+  it('are fetched for a search by place, which is refused if its area has too many', () => {
+    const placeOf = (id: number) => [`${(id % 100) / 10}`, `${Math.floor(id / 100) / 10}`];
+    cold.run('GEOADD', 'places', ...ids(count).flatMap((id) => [...placeOf(id), nameOf(id)]));
+    evict();
+    const usual = coldLimits.reads;
+    coldLimits.reads = 300;
+    const search = (text: string) => read('GEOSEARCH', 'places', ...text.split(' ')).reply;
+    try {
+      assert.match(String(search('FROMLONLAT 5 2 BYRADIUS 900 km')), /^-OOM/);
+      assert.match(String(search(`FROMMEMBER ${nameOf(2050)} BYBOX 900 900 km`)), /^-OOM/);
+      const args = 'GEORADIUS places 5 2 900 km STORE to'.split(' ').map(toBuffer);
+      assert(cold.machine.coldForecast.refusalOf(findCommand(args[0]!)!, 0, args) !== undefined);
+      assert.equal((search('FROMLONLAT 5 2 BYRADIUS 900 km COUNT 5 ANY') as string[]).length, 5);
+    } finally {
+      coldLimits.reads = usual;
+    }
+    evict();
+    // Its neighbours are 11 km away.
+    assert.equal(cold.runFetched('GEORADIUS', 'places', '8', '4', '12', 'km', 'STORE', 'to'), 5);
+    assert.equal(cold.blockingReads, 0);
+  });
+
   it('are fetched for an intersection or a difference with a small set', () => {
     const some = [3, 1500, 4999].map(nameOf);
     cold.run('SADD', 'small', ...some, 'other');

@@ -13,6 +13,8 @@ import {
   memberReads,
 } from '../../shared/cold-members.js';
 import type { SortedSet } from '../sorted-set.js';
+import type { Ranks } from './bounds.js';
+import { predictCandidates } from './geo/searches.js';
 import { predictRanks } from './ranges.js';
 
 /** When a pop comes this close to a cold member, so many more members are fetched. */
@@ -32,8 +34,9 @@ export function* coldRanks(set: SortedSet, args: readonly Buffer[], key: Buffer)
   if (!(large instanceof PagedElements)) return;
   const name = commandNameOf(args);
   if (isRemoval(name)) return;
-  const ranks = ranksOf(set, large, name, args, key);
-  if (ranks !== undefined) return yield* large.ranks.coldData(ranks.first, ranks.end);
+  const ranges = rangesOf(set, large, name, args, key);
+  for (const { first, end } of ranges ?? []) yield* large.ranks.coldData(first, end);
+  if (ranges !== undefined) return;
   yield* coldMembers(set, args, key);
   // Queues of delayed jobs take the lowest scores in their scripts.
   const pop = /^(eval|fcall)/.test(name) ? { end: 'min', count: 1 } : popOf(name, args);
@@ -45,8 +48,9 @@ export function rankReads(set: SortedSet, args: readonly Buffer[], key: Buffer):
   const { large } = set.data;
   if (!(large instanceof PagedElements)) return 0;
   const name = commandNameOf(args);
-  const ranks = ranksOf(set, large, name, args, key);
-  const count = ranks === undefined ? popOf(name, args)?.count : ranks.end - ranks.first;
+  const ranges = rangesOf(set, large, name, args, key);
+  const ofRanges = ranges?.reduce((sum, { first, end }) => sum + end - first, 0);
+  const count = ofRanges ?? popOf(name, args)?.count;
   if (count === undefined) return memberReads(set, args, key);
   return coldAmong(large, count) / (isRemoval(name) ? inOneRead.count : 1);
 }
@@ -54,6 +58,24 @@ export function rankReads(set: SortedSet, args: readonly Buffer[], key: Buffer):
 /** It reads no member, but removing a cold one takes about as long as reading one in order. */
 function isRemoval(name: string): boolean {
   return name.startsWith('zremrangeby');
+}
+
+/** Undefined if the command does not choose members by their ranks, or these are not known yet. */
+function rangesOf(
+  set: SortedSet,
+  large: PagedElements,
+  name: string,
+  args: readonly Buffer[],
+  key: Buffer,
+): readonly Ranks[] | undefined {
+  if (name.startsWith('geo')) {
+    // A forecast must not wait for the disk, so a cold center is known only once it is fetched.
+    const score = (member: Uint8Array): number | undefined =>
+      [...large.coldDataOf([member])].length === 0 ? set.score(member) : undefined;
+    return predictCandidates(set, { score }, name, args, key);
+  }
+  const ranks = ranksOf(set, large, name, args, key);
+  return ranks && [ranks];
 }
 
 function ranksOf(

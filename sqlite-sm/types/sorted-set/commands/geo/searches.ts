@@ -2,6 +2,7 @@
 
 import { Buffer } from 'node:buffer';
 import { type ErrorReply, errorReply, errors, type Reply } from '../../../../../resp/internal.js';
+import type { Budget } from '../../../../base/budget.js';
 import { parseDouble } from '../../../../base/doubles.js';
 import { type Integer, narrow, parseInteger } from '../../../../base/integers.js';
 import { geoPrices } from '../../../../base/prices/types.js';
@@ -17,7 +18,6 @@ import {
   keywordKey,
   secondKey,
 } from '../../../../keyspace/command-api/table.js';
-import type { Keyspace } from '../../../../keyspace/keyspace.js';
 import { type Point, pointOf } from '../../geo/points.js';
 import { centroidOf } from '../../geo/polygon.js';
 import {
@@ -26,10 +26,12 @@ import {
   isWithin,
   roughDistance,
   roughLimit,
+  type ScoreRange,
   type SearchArea,
   scoreRanges,
 } from '../../geo/search-area.js';
 import { type SortedSet, sortedSetType } from '../../sorted-set.js';
+import type { Ranks } from '../bounds.js';
 import { storeMembers } from '../replies.js';
 import { parsePoint, parseUnit, parseVertices, unitArgument } from './arguments.js';
 import { distanceText, pointReply } from './points.js';
@@ -50,6 +52,17 @@ interface Form {
   /** Where the results may go: to a key among the options, or always to the first one. */
   readonly target?: 'option' | 'first';
 }
+
+const forms = {
+  georadius: { center: 'place', target: 'option' },
+  georadius_ro: { center: 'place' },
+  georadiusbymember: { center: 'member', target: 'option' },
+  georadiusbymember_ro: { center: 'member' },
+  geosearch: { center: 'option' },
+  geosearchstore: { center: 'option', target: 'first' },
+} as const satisfies Record<string, Form>;
+
+type Scores = Pick<SortedSet, 'score'>;
 
 interface Found {
   readonly member: Buffer;
@@ -98,17 +111,17 @@ function parseBox(widthText: Buffer, heightText: Buffer, unitText: Buffer): Meas
   return { unit, extent: { width: width * unit, height: height * unit } };
 }
 
-function pointOfMember(set: SortedSet, member: Buffer): Point | ErrorReply {
+function pointOfMember(set: Scores, member: Buffer): Point | ErrorReply {
   const score = set.score(member);
   return score === undefined ? noMember : pointOf(score);
 }
 
 /** When there is no set, any member is accepted. */
 function parseSearch(
-  keyspace: Keyspace,
+  budget: Budget,
   form: Form,
   args: readonly Buffer[],
-  set: SortedSet | undefined,
+  set: Scores | undefined,
 ): Search | ErrorReply {
   const search: Search = {
     center: undefined,
@@ -131,7 +144,7 @@ function parseSearch(
     if (isPlace || set !== undefined) {
       const center = isPlace
         ? parsePoint(args[2] as Buffer, args[3] as Buffer)
-        : pointOfMember(set as SortedSet, args[2] as Buffer);
+        : pointOfMember(set as Scores, args[2] as Buffer);
       if ('kind' in center) return center;
       const circle = parseCircle(args[start - 2] as Buffer, args[start - 1] as Buffer);
       if ('kind' in circle) return circle;
@@ -141,8 +154,8 @@ function parseSearch(
   for (let at = start; at < args.length;) {
     const isPolygon = form.center === 'option' && isWord(args[at]!, 'bypolygon');
     const taken =
-      isPolygon && keyspace.features.redis88Commands
-        ? parsePolygon(keyspace, search, args, at)
+      isPolygon && budget.features.redis88Commands
+        ? parsePolygon(budget, search, args, at)
         : parseOption(search, form, args.slice(at, at + optionLengthMax), set);
     if (typeof taken === 'object') return taken;
     at += taken;
@@ -155,7 +168,7 @@ const optionLengthMax = 4;
 
 /** As `parseOption`. */
 function parsePolygon(
-  { budget }: Keyspace,
+  budget: Budget,
   search: Search,
   args: readonly Buffer[],
   at: number,
@@ -176,7 +189,7 @@ function parseOption(
   search: Search,
   form: Form,
   args: readonly Buffer[],
-  set: SortedSet | undefined,
+  set: Scores | undefined,
 ): number | ErrorReply {
   const [word, first, second, third] = args as [Buffer, ...(Buffer | undefined)[]];
   if (isWord(word, 'withdist')) search.withDistance = true;
@@ -257,9 +270,8 @@ function findPoints(set: SortedSet, area: SearchArea, { isAny, count }: Search):
   budget.spendFor('searchedArea', 1);
   const found: Found[] = [];
   const isEnough = (): boolean => isAny && found.length >= count;
-  for (const { min, max } of scoreRanges(area)) {
-    const first = set.countBefore({ isAfter: (score) => score < min });
-    const end = set.countBefore({ isAfter: (score) => score < max });
+  for (const range of scoreRanges(area)) {
+    const { first, end } = ranksOf(set, range);
     if ('vertices' in area.extent) budget.spend((end - first) * area.extent.vertices.length);
     set.visit(first, end, (score, member) => {
       const point = pointOf(score);
@@ -274,6 +286,46 @@ function findPoints(set: SortedSet, area: SearchArea, { isAny, count }: Search):
   return found;
 }
 
+function ranksOf(set: SortedSet, { min, max }: ScoreRange): Ranks {
+  const first = set.countBefore({ isAfter: (score) => score < min });
+  return { first, end: set.countBefore({ isAfter: (score) => score < max }) };
+}
+
+/** A search with ANY is assumed to look at so many members for each one that it finds. */
+const candidatesPerFound = 16;
+
+/**
+ * For a forecast: the ranks of the members that a search in this key would look at. Undefined for
+ * other commands, and if `scores` does not know the member at the center.
+ */
+export function predictCandidates(
+  set: SortedSet,
+  scores: Scores,
+  name: string,
+  args: readonly Buffer[],
+  key: Buffer,
+): Ranks[] | undefined {
+  if (!Object.hasOwn(forms, name)) return undefined;
+  const form: Form = forms[name as keyof typeof forms];
+  if (!args[form.target === 'first' ? 2 : 1]!.equals(key)) return undefined;
+  const { budget } = set.data.owner;
+  let candidates: Ranks[] | undefined;
+  // An entry may be paused, and must not pay for this.
+  budget.free(() => {
+    const wanted = parseSearch(budget, form, args, scores);
+    if ('kind' in wanted) return;
+    const area = { center: wanted.center as Point, extent: wanted.extent as Extent };
+    let left = wanted.isAny ? candidatesPerFound * wanted.count : Infinity;
+    candidates = scoreRanges(area).map((range) => {
+      const { first, end } = ranksOf(set, range);
+      const count = Math.min(end - first, left);
+      left -= count;
+      return { first, end: first + count };
+    });
+  });
+  return candidates;
+}
+
 /** The members that may be among the `count` nearest ones, by rough distances. */
 function nearOnes(found: readonly Found[], center: Point, count: number): Found[] {
   const distances = Float64Array.from(found, ({ point }) => roughDistance(center, point));
@@ -285,7 +337,7 @@ function search(form: Form): DataCommand['run'] {
   return (keyspace, args): Reply => {
     const set = keyspace.read(args[form.target === 'first' ? 2 : 1] as Buffer, sortedSetType);
     if (set === null) return errors.wrongType;
-    const wanted = parseSearch(keyspace, form, args, set);
+    const wanted = parseSearch(keyspace.budget, form, args, set);
     if ('kind' in wanted) return wanted;
     const { target, unit, count, isAny } = wanted;
     const area = { center: wanted.center as Point, extent: wanted.extent as Extent };
@@ -426,7 +478,7 @@ export const geoSearches = commandRows({ group: 'geo', applyVersion: 3, complexi
     keySpecs: [firstKey('RO', 'access'), storeKey('store', 6), storeKey('storedist', 6)],
     since: '3.2.0',
     summary: 'Return or store the members in a circle around a place.',
-    run: search({ center: 'place', target: 'option' }),
+    run: search(forms.georadius),
     keyEvents: unlessRemoved('georadiusstore'),
   },
   {
@@ -436,7 +488,7 @@ export const geoSearches = commandRows({ group: 'geo', applyVersion: 3, complexi
     arguments: aroundPlaceArguments,
     since: '3.2.10',
     summary: 'Return the members in a circle around a place.',
-    run: search({ center: 'place' }),
+    run: search(forms.georadius_ro),
   },
   {
     name: 'georadiusbymember',
@@ -446,7 +498,7 @@ export const geoSearches = commandRows({ group: 'geo', applyVersion: 3, complexi
     keySpecs: [firstKey('RO', 'access'), storeKey('store', 5), storeKey('storedist', 5)],
     since: '3.2.0',
     summary: 'Return or store the members in a circle around one of them.',
-    run: search({ center: 'member', target: 'option' }),
+    run: search(forms.georadiusbymember),
     keyEvents: unlessRemoved('georadiusstore'),
   },
   {
@@ -456,7 +508,7 @@ export const geoSearches = commandRows({ group: 'geo', applyVersion: 3, complexi
     arguments: aroundMemberArguments,
     since: '3.2.10',
     summary: 'Return the members in a circle around one of them.',
-    run: search({ center: 'member' }),
+    run: search(forms.georadiusbymember_ro),
   },
   {
     ...readFacts,
@@ -465,7 +517,7 @@ export const geoSearches = commandRows({ group: 'geo', applyVersion: 3, complexi
     arguments: [arg.key(), ...areaArguments, ...detailArguments],
     since: '6.2.0',
     summary: 'Return the members in a circle, a box or a polygon.',
-    run: search({ center: 'option' }),
+    run: search(forms.geosearch),
   },
   {
     name: 'geosearchstore',
@@ -487,7 +539,7 @@ export const geoSearches = commandRows({ group: 'geo', applyVersion: 3, complexi
         ),
         'redis88Commands',
       ),
-    run: search({ center: 'option', target: 'first' }),
+    run: search(forms.geosearchstore),
     keyEvents: unlessRemoved('geosearchstore'),
   },
 ]);
