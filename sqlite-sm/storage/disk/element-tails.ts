@@ -81,7 +81,9 @@ function missingTail(id: number): Error {
 }
 
 export class ElementTails {
-  readonly #insert: WriteStatement;
+  readonly #put: WriteStatement;
+  readonly #ids: RowStatement<readonly [number: number, id: number]>;
+  readonly #removeOne: WriteStatement;
   readonly #select: RowStatement<unknown>;
   readonly #remove: WriteStatement;
   readonly #lastId: RowStatement<number | null>;
@@ -97,11 +99,13 @@ export class ElementTails {
     const { table, collection } = elements;
     const tails = `${table}_tails`;
     const rows = `FROM ${table}_rows WHERE ${collection} = ?`;
-    this.#insert = database.prepareWrite(`INSERT INTO ${tails} VALUES (NULL, ?)`);
+    const inRange = 'number >= ? AND number < ? AND tail IS NOT NULL';
+    this.#put = database.prepareWrite(`INSERT OR REPLACE INTO ${tails} VALUES (?, ?)`);
+    this.#ids = database.prepareRow(`SELECT number, tail ${rows} AND ${inRange}`);
+    this.#removeOne = database.prepareWrite(`DELETE FROM ${tails} WHERE tail_id = ?`);
     this.#select = database.prepareColumn(`SELECT bytes FROM ${tails} WHERE tail_id = ?`);
     this.#remove = database.prepareWrite(
-      `DELETE FROM ${tails} WHERE tail_id IN
-       (SELECT tail ${rows} AND number >= ? AND number < ? AND tail IS NOT NULL)`,
+      `DELETE FROM ${tails} WHERE tail_id IN (SELECT tail ${rows} AND ${inRange})`,
     );
     this.#lastId = database.prepareColumn(`SELECT max(tail_id) FROM ${tails}`);
     // A missing tail is left out, so that the copy is reported as damaged too.
@@ -116,9 +120,30 @@ export class ElementTails {
     );
   }
 
-  /** Returns its id. */
-  add(bytes: Uint8Array): number | bigint {
-    return this.#insert.run(bytes).lastInsertRowid;
+  /** Returns its id, which is a new one unless it replaces the tail `id`. */
+  put(bytes: Uint8Array, id: number | undefined): number | bigint {
+    return this.#put.run(id ?? null, bytes).lastInsertRowid;
+  }
+
+  /**
+   * To be called before the rows with these numbers are replaced. `to` is excluded. Returns by
+   * number the ids of the tails that are to be replaced too, and removes the others.
+   *
+   * A tail with a new id would go to the end of the table, and leave a gap in its page that no
+   * other tail fills. Scattered overwrites would make the table grow by about half.
+   */
+  keepReplaced(
+    collection: number,
+    from: number,
+    to: number,
+    getsTail: (number: number) => boolean,
+  ): ReadonlyMap<number, number> {
+    const kept = new Map<number, number>();
+    for (const [number, id] of this.#ids.all(collection, from, to)) {
+      if (getsTail(number)) kept.set(number, id);
+      else this.#removeOne.run(id);
+    }
+    return kept;
   }
 
   read(id: number): Buffer {
@@ -127,7 +152,7 @@ export class ElementTails {
     return bytes;
   }
 
-  /** To be called before the rows with these numbers are deleted or replaced. `to` is excluded. */
+  /** To be called before the rows with these numbers are deleted. `to` is excluded. */
   remove(collection: number, from: number, to: number): void {
     this.#remove.run(collection, from, to);
   }

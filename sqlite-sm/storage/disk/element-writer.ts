@@ -67,11 +67,16 @@ export class ElementWriter {
   /** From `start` up to `end`, the elements are of one collection and have consecutive numbers. */
   put(elements: readonly PackedElement[], start: number, end: number): void {
     const { collection, number } = elements[start]!;
-    this.#tails?.remove(collection, number, number + (end - start));
+    const tailIds = this.#tails?.keepReplaced(collection, number, number + (end - start), (each) =>
+      needsTail(elements[start + (each - number)]!),
+    );
     for (let at = start; at < end;) {
       const count = end - at >= putAtOnce ? putAtOnce : 1;
       const values: SqlValue[] = [collection, number + (at - start)];
-      for (let i = 0; i < count; i++) this.#addContents(values, elements[at++]!);
+      for (let i = 0; i < count; i++) {
+        const element = elements[at++]!;
+        this.#addContents(values, element, tailIds?.get(element.number));
+      }
       (count === 1 ? this.#put : this.#putSeries).run(...values);
     }
   }
@@ -96,7 +101,11 @@ export class ElementWriter {
   }
 
   /** Adds the columns behind collection and number, and writes the tail. */
-  #addContents(values: SqlValue[], { slice, offset }: PackedElement): void {
+  #addContents(
+    values: SqlValue[],
+    { slice, offset }: PackedElement,
+    tailId: number | undefined,
+  ): void {
     const { memory, byteOffset, fields } = slice;
     const tails = this.#tails;
     const start = byteOffset + offset + rowHeadBytes;
@@ -112,6 +121,6 @@ export class ElementWriter {
       values.push(Number.isNaN(detail) ? null : detail);
     }
     if (tails === undefined) return;
-    values.push(tailLength === 0 ? null : tails.add(viewOf(memory, end, tailLength)));
+    values.push(tailLength === 0 ? null : tails.put(viewOf(memory, end, tailLength), tailId));
   }
 }

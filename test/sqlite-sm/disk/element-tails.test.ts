@@ -109,6 +109,18 @@ describe('Long elements', () => {
     });
   }
 
+  it('take no more space after scattered overwrites', async () => {
+    const sizeNow = async () =>
+      fs.statSync(`${(await takeSnapshot(harness.machine)).directory}/data.db`).size;
+    const write = (field: number, mark: number) =>
+      harness.run('HSET', 'h', `f${field}`, bytesOf(1024, mark));
+    harness.raiseVersion();
+    for (let field = 0; field < 1000; field++) write(field, 1);
+    const before = await sizeNow();
+    for (let field = 0; field < 1000; field += 4) write(field, 2);
+    assert.equal(await sizeNow(), before);
+  });
+
   for (const compare of [compareWithRestless, compareWithPagedOut]) {
     it(`survive an upgrade, restarts and snapshots (${compare.name}) [slow]`, async () => {
       const random = new SeededRandom(1);
