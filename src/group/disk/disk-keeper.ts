@@ -94,12 +94,6 @@ const retryMs = 5000;
 const keptTimeShare = 0.9;
 /** The same for an assumed time, which would otherwise slow writes for the next ten snapshots. */
 const keptAssumptionShare = 0.5;
-/**
- * One slow snapshot raises the estimate only this far. It may have yielded to clients for most of
- * its time, and would halve their rate during the next one. If that is as slow, the rate still
- * falls with the time that it has taken.
- */
-const raisedTimeShare = 1.5;
 const rateSeconds = 2;
 /** A copy yields to clients until the log comes this close to the rate at which they are slowed. */
 const hurryFactor = 1.25;
@@ -196,15 +190,11 @@ export class DiskKeeper implements LogSpace, Backlog {
   onSnapshotTaken(bytes: number, milliseconds: number): void {
     const { limits } = this.account;
     const timedSeconds = this.#timedFor(limits?.own.databaseBytes ?? bytes)?.seconds;
-    const assumedSeconds = limits === undefined ? 0 : assumedSnapshotSeconds(limits);
-    const secondsMin =
+    const keptSeconds =
       timedSeconds === undefined
-        ? keptAssumptionShare * assumedSeconds
+        ? keptAssumptionShare * (limits === undefined ? 0 : assumedSnapshotSeconds(limits))
         : keptTimeShare * timedSeconds;
-    const secondsMax = raisedTimeShare * Math.max(timedSeconds ?? 0, assumedSeconds);
-    const seconds = Math.min(Math.max(milliseconds / 1000, secondsMin), secondsMax);
-    // Without limits nothing is assumed.
-    this.#timed = { seconds: limits === undefined ? milliseconds / 1000 : seconds, bytes };
+    this.#timed = { seconds: Math.max(milliseconds / 1000, keptSeconds), bytes };
   }
 
   #timedFor(databaseBytes: number): TimedSnapshot | undefined {

@@ -40,19 +40,6 @@ describe('The rate that the disk keeper allows', () => {
     return keeper.bytesPerSecond;
   }
 
-  it('falls only in steps when snapshots suddenly take much longer', () => {
-    const keeper = keeperOf();
-    const ratesAfter = (...times: number[]) =>
-      times.map((seconds) => {
-        keeper.onSnapshotTaken(GiB, 1000 * seconds);
-        keeper.measure();
-        return keeper.bytesPerSecond;
-      });
-    const [usual, ...rates] = ratesAfter(40, 120, 120, 120, 120);
-    const slowdowns = rates.map((rate) => Math.round((100 * usual!) / rate) / 100);
-    assert.deepEqual(slowdowns, [1.5, 2.25, 3, 3]);
-  });
-
   it('stays the same while snapshots take the same time', () => {
     const keeper = keeperOf();
     const rates = Array.from({ length: 50 }, () => rateAfter(keeper, GiB));
