@@ -25,6 +25,7 @@ import {
   assumedSnapshotSeconds,
   isComparable,
   isPastSoftLimit,
+  lastingBytesPerSecond,
   logBytesPerSecond,
   needsSnapshot,
   type SnapshotTiming,
@@ -182,9 +183,16 @@ export class DiskKeeper implements LogSpace, Backlog {
     return this.bytesPerSecond <= hurryFactor * this.#logRate;
   }
 
-  /** Clients write, and they will not have to wait for a snapshot that is somewhat late. */
+  /**
+   * Clients write, and they will not have to wait for a snapshot that is somewhat late. That
+   * nothing slows them yet proves little: a fast log passes its soft limit within seconds.
+   */
   get hasTimeToSpare(): boolean {
-    return this.#logRate > 0 && this.bytesPerSecond >= spareFactor * this.#logRate;
+    const { limits, roomBytes, isLow } = this.account;
+    if (this.#logRate === 0 || this.#parts === undefined) return false;
+    if (limits === undefined || isLow) return true;
+    const lastingRate = lastingBytesPerSecond(limits, roomBytes, this.#timingOf(limits));
+    return lastingRate >= spareFactor * this.#logRate;
   }
 
   onSnapshotTaken(bytes: number, milliseconds: number): void {

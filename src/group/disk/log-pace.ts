@@ -69,8 +69,13 @@ export function needsSnapshot(balance: Balance, { expectedSeconds }: SnapshotTim
 
 /** `roomBytes`: as `DiskAccount.roomBytes`. */
 export function logBytesPerSecond(balance: Balance, roomBytes: number, timing: SnapshotTiming) {
+  if (roomBytes > 0 && !isPastSoftLimit(balance)) return Number.POSITIVE_INFINITY;
+  return lastingBytesPerSecond(balance, roomBytes, timing);
+}
+
+/** The rate at which the room lasts. It applies to writes only above the soft limit. */
+export function lastingBytesPerSecond(balance: Balance, roomBytes: number, timing: SnapshotTiming) {
   if (roomBytes <= 0) return 0;
-  if (!isPastSoftLimit(balance)) return Number.POSITIVE_INFINITY;
   const { own, total, allowanceBytes } = balance;
   const seconds = Math.max(timing.expectedSeconds, timing.elapsedSeconds);
   const leftSeconds = Math.max(seconds - timing.elapsedSeconds, timing.transferSeconds);
