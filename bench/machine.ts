@@ -34,6 +34,19 @@ function systemCallNs(): number {
   return Number(process.hrtime.bigint() - begin) / systemCalls;
 }
 
+const probeText = JSON.stringify(Array.from({ length: 1000 }, (_, at) => ({ [`k${at}`]: at / 7 })));
+
+/**
+ * The time of a fixed piece of work, about a millisecond. A virtual machine can lose half of its
+ * speed for minutes to its neighbours, without any steal time. Other programs on the same machine
+ * rarely interrupt so short a piece, so they do not change the median of several.
+ */
+export function probeMicros(): number {
+  const beganMs = performance.now();
+  JSON.stringify(JSON.parse(probeText));
+  return Math.round(1000 * (performance.now() - beganMs));
+}
+
 function syncWriteUs(path: string): number {
   const block = Buffer.alloc(blockBytes, 1);
   fs.writeFileSync(path, Buffer.alloc(blockBytes * syncWrites), { flush: true });

@@ -8,13 +8,14 @@ import { gibibytes } from './sizes.js';
 /** One line about the last seconds. */
 export function progressLine(samples: readonly Sample[]): string {
   const window = samples.slice(-windowSeconds);
-  const { meanRate, errors } = figuresOf(window);
+  const { meanRate, errors, probeMicros } = figuresOf(window);
   const { second, windowP99Ms, servers } = window.at(-1)!;
   const causes = new Set(window.flatMap(({ slowedBy }) => slowedBy));
   return [
     `${String(second).padStart(5)} s`,
     `${grouped(meanRate).padStart(7)}/s`,
     `p99 ${grouped(windowP99Ms).padStart(5)} ms`,
+    `probe ${grouped(probeMicros).padStart(5)} µs`,
     `disk ${servers.map(({ diskBytes }) => (diskBytes / 1024 ** 3).toFixed(1)).join(' ')} GiB`,
     `lag ${servers.map(({ lagEntries }) => lagEntries ?? '-').join(' ')}`,
     ...(causes.size > 0 ? [`slowed by ${[...causes].join(', ')}`] : []),
@@ -48,6 +49,8 @@ function linesOf(figures: Figures): string {
   return [
     `  ${grouped(meanRate)} requests/s; ${share.toFixed(2)} of that in the slowest ` +
       `${windowSeconds} s; p99 ${grouped(worstWindowP99Ms)} ms in the worst ${windowSeconds} s`,
+    `  a fixed piece of work took ${grouped(figures.probeMicros)} µs, and ` +
+      `${grouped(figures.slowestWindowProbeMicros)} µs in the slowest ${windowSeconds} s`,
     `  errors: ${errorsText(figures.errors)}; longest time without writes: ` +
       `${figures.secondsWithoutWrites} s; most disk use: ${gibibytes(figures.mostDiskBytes)}`,
   ].join('\n');

@@ -2,6 +2,8 @@
 
 import fs from 'node:fs';
 import { Histogram } from '../load/histogram.js';
+import { probeMicros } from '../machine.js';
+import { median } from '../median.js';
 import type { Tally } from './clients.js';
 import { portOf, type SoakCluster, type SoakServer } from './cluster.js';
 
@@ -21,6 +23,8 @@ export interface Sample {
   readonly p99Ms: number;
   /** The p99 of the `windowSeconds` that end here. */
   readonly windowP99Ms: number;
+  /** Shows how fast the machine was (`probeMicros`). */
+  readonly probeMicros: number;
   /** The backlogs that slow writes, as the leaders name them. */
   readonly slowedBy: readonly string[];
   readonly servers: readonly ServerSample[];
@@ -53,6 +57,7 @@ export class Recorder {
       errors: Object.fromEntries(errors),
       p99Ms: latencies.quantileMs(0.99),
       windowP99Ms: window.quantileMs(0.99),
+      probeMicros: probeMicros(),
       ...this.#state,
     });
     void this.askServers();
@@ -99,6 +104,9 @@ function residentBytes({ child }: SoakServer): number | undefined {
 export interface Figures {
   readonly meanRate: number;
   readonly slowestWindowRate: number;
+  /** Medians, of all samples and of that window. */
+  readonly probeMicros: number;
+  readonly slowestWindowProbeMicros: number;
   readonly worstWindowP99Ms: number;
   /** The longest run of whole seconds without an acknowledged write. */
   readonly secondsWithoutWrites: number;
@@ -110,8 +118,10 @@ export interface Figures {
 export function figuresOf(samples: readonly Sample[]): Figures {
   const rateOf = (some: readonly Sample[]): number =>
     some.reduce((sum, { requests }) => sum + requests, 0) / some.length;
+  const probeOf = (some: readonly Sample[]): number => median(some.map((it) => it.probeMicros));
   const errors = new Map<string, number>();
-  let [slowestWindowRate, worstWindowP99Ms, mostDiskBytes] = [Number.POSITIVE_INFINITY, 0, 0];
+  let slowestWindow = samples.slice(0, windowSeconds);
+  let [worstWindowP99Ms, mostDiskBytes] = [0, 0];
   let [pause, secondsWithoutWrites] = [0, 0];
   for (const [at, sample] of samples.entries()) {
     for (const [kind, count] of Object.entries(sample.errors)) {
@@ -122,13 +132,15 @@ export function figuresOf(samples: readonly Sample[]): Figures {
     mostDiskBytes = Math.max(mostDiskBytes, ...sample.servers.map(({ diskBytes }) => diskBytes));
     if (at + 1 < Math.min(windowSeconds, samples.length)) continue;
     const window = samples.slice(Math.max(0, at + 1 - windowSeconds), at + 1);
-    slowestWindowRate = Math.min(slowestWindowRate, rateOf(window));
+    if (rateOf(window) < rateOf(slowestWindow)) slowestWindow = window;
     worstWindowP99Ms = Math.max(worstWindowP99Ms, sample.windowP99Ms);
   }
   const meanRate = rateOf(samples);
   return {
     meanRate,
-    slowestWindowRate,
+    slowestWindowRate: rateOf(slowestWindow),
+    probeMicros: probeOf(samples),
+    slowestWindowProbeMicros: probeOf(slowestWindow),
     worstWindowP99Ms,
     secondsWithoutWrites,
     errors,
