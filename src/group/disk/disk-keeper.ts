@@ -81,17 +81,6 @@ export interface KeptParts {
   readonly onStuck: (milliseconds: number) => void;
 }
 
-/** How long snapshots have taken lately, and how large the last one was. */
-interface SnapshotTimes {
-  /** Decides when the next begins. Too early costs little, so one slow snapshot counts in full. */
-  readonly longest: TimedSnapshot;
-  /**
-   * Decides the rate of writes, so one slow snapshot counts by half. The next is usually quick,
-   * all the more because writes are slowed, and they would be held back for all of its time.
-   */
-  readonly usual: TimedSnapshot;
-}
-
 /** A replica whose log does not grow measures only so often. */
 const idleMeasureMs = 950;
 /** With less of the allowance left, log that others still want is given up. */
@@ -130,7 +119,8 @@ export class DiskKeeper implements LogSpace, Backlog {
   #logRate = 0;
   #begunAtMs = Number.NEGATIVE_INFINITY;
   #stuckSinceMs: number | undefined;
-  #timed: SnapshotTimes | undefined;
+  /** How long snapshots have taken lately, and how large the last one was. */
+  #timed: TimedSnapshot | undefined;
 
   constructor(options: DiskKeeperOptions) {
     this.#options = options;
@@ -207,24 +197,16 @@ export class DiskKeeper implements LogSpace, Backlog {
 
   onSnapshotTaken(bytes: number, milliseconds: number): void {
     const { limits } = this.account;
-    const before = this.#timedFor(limits?.own.databaseBytes ?? bytes);
-    const seconds = milliseconds / 1000;
-    if (before === undefined) {
-      const assumedSeconds = limits === undefined ? 0 : assumedSnapshotSeconds(limits);
-      const first = { seconds: Math.max(seconds, keptAssumptionShare * assumedSeconds), bytes };
-      this.#timed = { longest: first, usual: first };
-      return;
-    }
-    const { longest, usual } = before;
-    const halfRisen = Math.min(seconds, (seconds + usual.seconds) / 2);
-    this.#timed = {
-      longest: { seconds: Math.max(seconds, keptTimeShare * longest.seconds), bytes },
-      usual: { seconds: Math.max(halfRisen, keptTimeShare * usual.seconds), bytes },
-    };
+    const timedSeconds = this.#timedFor(limits?.own.databaseBytes ?? bytes)?.seconds;
+    const keptSeconds =
+      timedSeconds === undefined
+        ? keptAssumptionShare * (limits === undefined ? 0 : assumedSnapshotSeconds(limits))
+        : keptTimeShare * timedSeconds;
+    this.#timed = { seconds: Math.max(milliseconds / 1000, keptSeconds), bytes };
   }
 
-  #timedFor(databaseBytes: number): SnapshotTimes | undefined {
-    return this.#timed && isComparable(this.#timed.usual, databaseBytes) ? this.#timed : undefined;
+  #timedFor(databaseBytes: number): TimedSnapshot | undefined {
+    return this.#timed && isComparable(this.#timed, databaseBytes) ? this.#timed : undefined;
   }
 
   #hasLessRoomThan(share: number): boolean {
@@ -295,9 +277,9 @@ export class DiskKeeper implements LogSpace, Backlog {
     };
   }
 
-  #timingOf(balance: Balance, kind: keyof SnapshotTimes = 'usual'): SnapshotTiming {
+  #timingOf(balance: Balance): SnapshotTiming {
     const { node, followers } = this.#parts!;
-    const timed = this.#timedFor(balance.own.databaseBytes)?.[kind];
+    const timed = this.#timedFor(balance.own.databaseBytes);
     return {
       expectedSeconds:
         timed === undefined
@@ -351,7 +333,7 @@ export class DiskKeeper implements LogSpace, Backlog {
     if (this.account.isLow && 2 * liveBytes < newestSnapshotBytes) return 'the data has shrunk';
     // Only whole segments are freed.
     const freesLog = journal.closedIndex > (store.newest?.manifest.index ?? 0);
-    const isNeeded = freesLog && needsSnapshot(limits, this.#timingOf(limits, 'longest'));
+    const isNeeded = freesLog && needsSnapshot(limits, this.#timingOf(limits));
     return isNeeded ? 'the log needs room' : undefined;
   }
 }

@@ -5,7 +5,7 @@ import { DiskKeeper } from '../../../../src/group/disk/disk-keeper.js';
 const GiB = 1024 ** 3;
 
 /** A replica with 1 GiB each of database and snapshot, on a disk of 7 GiB. */
-function keeperOf({ logBytes = GiB, logRate = 0, takeSnapshotEarly = () => {} } = {}): DiskKeeper {
+function keeperOf({ logBytes = GiB, logRate = 0 } = {}): DiskKeeper {
   let nowMs = 0;
   const snapshot = { manifest: { index: 1, files: [{ byteLength: GiB }] } };
   const sizes = { freeBytes: 5 * GiB - logBytes, totalBytes: 7 * GiB, liveBytes: GiB, walBytes: 0 };
@@ -18,7 +18,7 @@ function keeperOf({ logBytes = GiB, logRate = 0, takeSnapshotEarly = () => {} } 
     minFreeBytes: () => GiB,
     journal: {
       lastIndex: 1,
-      closedIndex: 2,
+      closedIndex: 1,
       byteLength: logBytes,
       diskUse: { closedBytes: logBytes, openBytes: 0, unwrittenBytes: 0, spareBytes: 0 },
       bytesBehind: () => logRate / 5,
@@ -30,15 +30,14 @@ function keeperOf({ logBytes = GiB, logRate = 0, takeSnapshotEarly = () => {} } 
     clock: { monotonicMs: () => nowMs },
     onLowChange: () => {},
   } as never);
-  const snapshotStatus = { isTaking: false };
-  const node = { proposedBytes: 0, snapshotStatus, compactLog: () => {}, takeSnapshotEarly };
+  const node = { proposedBytes: 0, snapshotStatus: { isTaking: false }, compactLog: () => {} };
   keeper.start({ node, followers: { transferSeconds: 0 } } as never);
   return keeper;
 }
 
 describe('The rate that the disk keeper allows', () => {
-  function rateAfter(keeper: DiskKeeper, snapshotBytes: number, seconds = 20): number {
-    keeper.onSnapshotTaken(snapshotBytes, 1000 * seconds);
+  function rateAfter(keeper: DiskKeeper, snapshotBytes: number): number {
+    keeper.onSnapshotTaken(snapshotBytes, 20_000);
     keeper.measure();
     assert(keeper.bytesPerSecond > 0 && Number.isFinite(keeper.bytesPerSecond));
     return keeper.bytesPerSecond;
@@ -48,13 +47,6 @@ describe('The rate that the disk keeper allows', () => {
     const keeper = keeperOf();
     const rates = Array.from({ length: 50 }, () => rateAfter(keeper, GiB));
     assert.equal(rates.at(-1), rates[0]);
-  });
-
-  it('falls less after one slow snapshot than when they stay slow', () => {
-    const keeper = keeperOf();
-    const usual = rateAfter(keeper, GiB);
-    const shares = Array.from({ length: 8 }, () => rateAfter(keeper, GiB, 60) / usual);
-    assert.deepEqual([shares[0]!.toFixed(2), shares.at(-1)!.toFixed(2)], ['0.50', '0.33']);
   });
 
   it('is lower if the database has grown since the last snapshot', () => {
@@ -76,22 +68,5 @@ describe('The check of a snapshot, while the log is still short,', () => {
 
   it('does not yield to clients whose writes would fill the room meanwhile', () => {
     assert.equal(yieldsToClients(30_000_000), false);
-  });
-});
-
-describe('The next snapshot', () => {
-  /** After snapshots that took so long, with a log whose room lasts for a given time. */
-  function beginsAfter(...times: number[]): boolean {
-    let begunCount = 0;
-    const roomSeconds = 85;
-    const logRate = keeperOf().account.roomBytes / roomSeconds;
-    const keeper = keeperOf({ logRate, takeSnapshotEarly: () => void begunCount++ });
-    for (const seconds of times) keeper.onSnapshotTaken(GiB, 1000 * seconds);
-    for (let look = 0; look < 100; look++) keeper.measure();
-    return begunCount > 0;
-  }
-
-  it('begins early enough for the full time of a single slow one', () => {
-    assert.deepEqual([beginsAfter(20, 40, 40), beginsAfter(20, 60)], [false, true]);
   });
 });
