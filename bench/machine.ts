@@ -39,7 +39,7 @@ const probeText = JSON.stringify(Array.from({ length: 1000 }, (_, at) => ({ [`k$
 /**
  * The time of a fixed piece of work, about a millisecond. A virtual machine can lose half of its
  * speed for minutes to its neighbours, without any steal time. Other programs on the same machine
- * rarely interrupt so short a piece, so they do not change the median of several.
+ * often interrupt the work, so only the shortest of several times says something.
  */
 export function probeMicros(): number {
   const beganMs = performance.now();

@@ -104,7 +104,7 @@ function residentBytes({ child }: SoakServer): number | undefined {
 export interface Figures {
   readonly meanRate: number;
   readonly slowestWindowRate: number;
-  /** Medians, of all samples and of that window. */
+  /** The shortest probe of a window: the median of all windows, and that of the slowest. */
   readonly probeMicros: number;
   readonly slowestWindowProbeMicros: number;
   readonly worstWindowP99Ms: number;
@@ -118,7 +118,8 @@ export interface Figures {
 export function figuresOf(samples: readonly Sample[]): Figures {
   const rateOf = (some: readonly Sample[]): number =>
     some.reduce((sum, { requests }) => sum + requests, 0) / some.length;
-  const probeOf = (some: readonly Sample[]): number => median(some.map((it) => it.probeMicros));
+  const probeOf = (some: readonly Sample[]): number => Math.min(...some.map((it) => it.probeMicros));
+  const probes: number[] = [];
   const errors = new Map<string, number>();
   let slowestWindow = samples.slice(0, windowSeconds);
   let [worstWindowP99Ms, mostDiskBytes] = [0, 0];
@@ -133,13 +134,14 @@ export function figuresOf(samples: readonly Sample[]): Figures {
     if (at + 1 < Math.min(windowSeconds, samples.length)) continue;
     const window = samples.slice(Math.max(0, at + 1 - windowSeconds), at + 1);
     if (rateOf(window) < rateOf(slowestWindow)) slowestWindow = window;
+    probes.push(probeOf(window));
     worstWindowP99Ms = Math.max(worstWindowP99Ms, sample.windowP99Ms);
   }
   const meanRate = rateOf(samples);
   return {
     meanRate,
     slowestWindowRate: rateOf(slowestWindow),
-    probeMicros: probeOf(samples),
+    probeMicros: median(probes),
     slowestWindowProbeMicros: probeOf(slowestWindow),
     worstWindowP99Ms,
     secondsWithoutWrites,
