@@ -118,7 +118,8 @@ export interface Figures {
 export function figuresOf(samples: readonly Sample[]): Figures {
   const rateOf = (some: readonly Sample[]): number =>
     some.reduce((sum, { requests }) => sum + requests, 0) / some.length;
-  const probeOf = (some: readonly Sample[]): number => Math.min(...some.map((it) => it.probeMicros));
+  const probeOf = (some: readonly Sample[]): number =>
+    Math.min(...some.map((it) => it.probeMicros));
   const probes: number[] = [];
   const errors = new Map<string, number>();
   let slowestWindow = samples.slice(0, windowSeconds);
