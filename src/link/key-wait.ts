@@ -8,6 +8,8 @@ export interface KeyWait {
   readonly names: readonly Buffer[];
   /** The type of the values that the client can take elements from. */
   readonly type: string;
+  /** It takes nothing from a key with fewer elements. Default: 1. */
+  readonly countMin?: number | undefined;
   readonly stream?: AwaitedStreams;
   /** Omitted: the client can only be called. */
   readonly attempts?: Attempts;

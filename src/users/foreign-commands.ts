@@ -6,7 +6,8 @@ const names = new Set(
   `
   arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset
   arnext arop arring arscan arseek arset
-  himport lmovem blmovem sdiffcard sunioncard
+  himport sexpire sexpireat sexpiretime spexpire spexpireat spexpiretime spttl sttl
+  bless bless|clear bless|get bless|scan bless|set
   backup clusterscan pfdebug pfselftest sflush trimslots
   host: post stralgo
   client|capa client|import-source

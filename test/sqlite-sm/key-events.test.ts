@@ -30,6 +30,14 @@ describe('Keyspace events', () => {
     assert.deepEqual(eventsOf('MSETNX m 1 m 2'), ['nnew', '$set', '$set']);
   });
 
+  it('of a move are one for each key, however many elements it takes', () => {
+    for (const line of ['RPUSH l 1 2 3', 'ZADD z 1 a 2 b 3 c']) eventsOf(line);
+    assert.deepEqual(eventsOf('LMOVEM l m LEFT RIGHT COUNT 2 OBO'), ['nnew', 'lrpush', 'llpop']);
+    assert.deepEqual(eventsOf('BLMOVEM l m RIGHT LEFT 0'), ['llpush', 'lrpop', 'gdel']);
+    assert.deepEqual(eventsOf('ZMOVE z y MIN COUNT 2'), ['zzrem', 'nnew', 'zzadd']);
+    assert.deepEqual(eventsOf('ZMOVEMEMBER z y MEMBERS 1 c'), ['zzrem', 'gdel', 'zzadd']);
+  });
+
   it('tell of a key that had expired, whatever the command says to that', () => {
     for (const line of ['HEXPIRE k 10 FIELDS 1 a', 'RENAME k l', 'LMOVE k l LEFT LEFT']) {
       eventsOf('SET k v PX 10');

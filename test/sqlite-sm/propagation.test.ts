@@ -84,6 +84,35 @@ describe('Effects for followers', () => {
     assert.deepEqual(take(), ['HSET h f v']);
   });
 
+  it('of the newest moves are older commands, which give the same values and expiry times', () => {
+    const setup = ['rpush l 1 2 3 4', 'pexpire l 9000', 'zadd z 1 a 2 b inf c', 'zadd y 2 b'];
+    for (const each of [one(), other()]) run(each, ...setup);
+    const { take } = follow(one());
+    const reads = ['lrange l 0 -1', 'lrange m 0 -1', 'pexpiretime l', 'zrange z 0 -1 withscores'];
+    reads.push('zrange y 0 -1 withscores');
+    for (const line of [
+      'lmovem l l left left count 9 obo',
+      'lmovem l l right right exactly 3 obo',
+      'lmovem l l right left count 3 bulk',
+      'blmovem l m left right 0 count 2 bulk',
+      'lmovem l m right left exactly 9 obo',
+      'lmovem l m left left count 9 obo',
+      'zmovemember z y members 2 b none',
+      'zmove z y byscore 5 6',
+      'bzmove z y max 0 count 9',
+    ]) {
+      run(one(), line);
+      const effects = take();
+      assert.deepEqual(
+        effects.filter((each) => /^(\w*move|restore)/i.test(each)),
+        [],
+        line,
+      );
+      run(other(), ...effects);
+      assert.deepEqual(run(other(), ...reads), run(one(), ...reads), line);
+    }
+  });
+
   it('are a transaction only within a record, and select their database', () => {
     const { log } = follow(one());
     const script = "eval redis.call('incr','b')redis.call('incr','c') 0";

@@ -19,7 +19,7 @@ import { eventsOfEach, type KeyEvents } from './event-rules.js';
 import { allKeys, countedKeys, type DataCommand } from './table.js';
 
 export const noKeys = errorReply('ERR numkeys should be greater than 0');
-const noCount = errorReply('ERR count should be greater than 0');
+export const noCount = errorReply('ERR count should be greater than 0');
 
 export interface PopForm<Value extends Collection = Collection, End extends string = string> {
   readonly type: CollectionType<Value>;

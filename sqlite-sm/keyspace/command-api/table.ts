@@ -114,6 +114,8 @@ export interface Awaited {
   readonly type: string;
   /** 0: for ever. */
   readonly timeoutMs: number;
+  /** @internal The command takes nothing from a key with fewer elements. Default: 1. */
+  readonly countMin?: number;
   /** For streams, where what is new stays for others. */
   readonly stream?: AwaitedStreams;
 }

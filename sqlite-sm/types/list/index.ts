@@ -5,6 +5,7 @@ import type { CollectionDefinition } from '../definition.js';
 import { dumpedParts } from '../shared/compared-parts.js';
 import { popMany, restore, rewrite, withoutBlocking } from '../shared/effects.js';
 import { rebuildByAdding } from '../shared/rebuild.js';
+import { batchMoveCommands, batchMoveEffects } from './commands/batch-moves.js';
 import { blockingListCommands } from './commands/blocking.js';
 import { coldElements } from './commands/cold-elements.js';
 import { searchedBytes } from './commands/cold-search.js';
@@ -15,7 +16,7 @@ import { dumpList, exportLists, listRdbTypes, loadList } from './rdb.js';
 export const listDefinition: CollectionDefinition<List> = {
   type: listType,
   module: undefined,
-  commands: [...listElementCommands, ...blockingListCommands],
+  commands: [...listElementCommands, ...blockingListCommands, ...batchMoveCommands],
   applyVersionOf: () => featureVersions.collections,
   patchVersion: featureVersions.coldLists,
   rdbTypes: listRdbTypes,
@@ -35,6 +36,7 @@ export const listDefinition: CollectionDefinition<List> = {
   effectRules: {
     'blpop brpop': withoutBlocking,
     'blmove brpoplpush': rewrite(({ name, args }) => [name.slice(1), ...args.slice(1, -1)]),
+    'blmovem lmovem': batchMoveEffects,
     'blmpop lmpop': popMany({ left: 'LPOP', right: 'RPOP' }),
   },
   replicate: (log, key, list) => restore(log, key, (writer) => dumpList(writer, list)),

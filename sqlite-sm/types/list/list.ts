@@ -79,6 +79,8 @@ export const listType: CollectionType<List> = {
 
 export class List implements Collection, RowLog {
   readonly data: CollectionData;
+  /** A client of BLMOVEM may wait until the list is long enough. */
+  hasNewElements = false;
   /** The elements of a short list. */
   #block: ElementBlock = emptyBlock;
   /** Its memory is no longer the key's. */
@@ -319,6 +321,7 @@ export class List implements Collection, RowLog {
   /** These are about to be added. */
   #count(values: readonly Uint8Array[]): void {
     const { budget } = this.data.owner;
+    this.hasNewElements = true;
     budget.visit(values.length);
     for (const { length } of values) {
       budget.write(length);

@@ -10,7 +10,7 @@ import { PagedElements } from '../../keyspace/containers/paged/paged-elements.js
 
 /** These walk through all elements of the key at this position, or of all keys from there on. */
 const walkingOne = positions({ 'dump hgetall hkeys hvals smembers sort sort_ro': 1 });
-const walkingAll = positions({ sunion: 1, 'sunionstore zunion': 2, zunionstore: 3 });
+const walkingAll = positions({ sunion: 1, 'sunioncard sunionstore zunion': 2, zunionstore: 3 });
 /** So many elements, or so many bytes, are read in order in the time of one scattered read. */
 export const inOneRead = { count: 16, bytes: 8192 };
 /** Reads that cannot be fetched in advance, such as those of random members, do not overlap. */

@@ -10,10 +10,12 @@ import {
   withNotes,
   withoutBlocking,
 } from '../shared/effects.js';
+import { moveEffects } from './commands/moves.js';
 import type { RemovalNote } from './sorted-set.js';
 
 export const sortedSetEffectRules = {
   'bzpopmax bzpopmin': withoutBlocking,
+  'bzmove zmove zmovemember': moveEffects,
   'bzmpop zmpop': popMany({ min: 'ZPOPMIN', max: 'ZPOPMAX' }),
   'zadd zincrby': withPlainNumbers(1),
   geoadd: withPlainNumbers(2),

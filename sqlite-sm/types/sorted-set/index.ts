@@ -14,6 +14,7 @@ import { coldRanks, rankReads } from './commands/cold-ranks.js';
 import { sortedSetCombinations } from './commands/combinations.js';
 import { geoPoints } from './commands/geo/points.js';
 import { geoSearches } from './commands/geo/searches.js';
+import { sortedSetMoves } from './commands/moves.js';
 import { sortedSetPops } from './commands/pops.js';
 import { sortedSetRanges } from './commands/ranges.js';
 import { sortedSetReads } from './commands/reads.js';
@@ -30,6 +31,7 @@ export const sortedSetDefinition: CollectionDefinition<SortedSet> = {
     ...sortedSetReads,
     ...sortedSetRanges,
     ...sortedSetPops,
+    ...sortedSetMoves,
     ...sortedSetCombinations,
     ...sortedSetWalks,
     ...geoPoints,

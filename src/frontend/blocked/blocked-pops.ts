@@ -114,7 +114,7 @@ class BlockedPop extends BlockedCommand {
   /** Set until the client has joined the queues of its keys. */
   #unjoined: PopWait | undefined;
 
-  start({ names, type, timeoutMs, stream }: Awaited, args: readonly Buffer[]): void {
+  start({ names, type, timeoutMs, countMin, stream }: Awaited, args: readonly Buffer[]): void {
     const { options, pending, record } = this;
     const { database } = pending;
     // Members that do not know the command cannot be added while it waits.
@@ -138,6 +138,7 @@ class BlockedPop extends BlockedCommand {
       database,
       names: this.#names,
       type,
+      countMin,
       record,
       ...(stream && { stream }),
       attempts: { isInLog: () => this.#isInLog, append: () => this.#takeBehindWrite() },

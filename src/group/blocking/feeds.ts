@@ -60,6 +60,7 @@ const namesByRule: readonly (readonly [Rule, string])[] = [
   [storingIn(0, 1), 'restore move geoadd geosearchstore'],
   [storingIn(0, 1), 'zdiffstore zinterstore zrangestore zunionstore'],
   [storingIn(1), 'lmove blmove rpoplpush brpoplpush rename renamenx copy'],
+  [storingIn(1), 'lmovem blmovem zmove bzmove zmovemember'],
   [storingIn(1), 'sort georadius georadiusbymember'],
 ];
 

@@ -5,7 +5,8 @@
 //
 // A client that is called takes what there is, by a command that all replicas apply. So nothing
 // here is state, and a call is only a hint: a needless call does no harm, a missing one would. A
-// called client keeps its place, and counts for one of the elements until it leaves.
+// called client keeps its place, and counts for one of the elements until it leaves. A client of
+// BLMOVEM may need several, and is passed over while there are fewer, as in Redis.
 //
 // A call comes when the write is applied, and a later command may have taken the element by then.
 // So the commands of the first clients are also logged directly behind a write that may add
@@ -22,6 +23,7 @@ import { type IdleEntries, StreamWaiters } from './stream-waiters.js';
 interface Waiter {
   readonly keys: readonly string[];
   readonly type: string;
+  readonly countMin: number;
   readonly onCall: () => void;
   readonly attempts: Attempts | undefined;
   isCalled: boolean;
@@ -80,10 +82,18 @@ export class KeyWaiters {
 
   /** It may be called before this returns to the loop, and again after `waitOn`. */
   join(wait: KeyWait, onCall: () => void): KeyWaiter {
-    const { database, names, type, stream, attempts } = wait;
+    const { database, names, type, countMin = 1, stream, attempts } = wait;
     const keys = [...new NameSet(names.map((name) => keyOf(database, name)))];
     if (stream !== undefined) return this.#joinStreams(keys, wait, onCall);
-    const waiter: Waiter = { keys, type, onCall, attempts, isCalled: false, isPromised: false };
+    const waiter: Waiter = {
+      keys,
+      type,
+      countMin,
+      onCall,
+      attempts,
+      isCalled: false,
+      isPromised: false,
+    };
     for (const name of names) this.#queueOf(database, name).waiters.add(waiter);
     this.#look(keys);
     // Its command finds out, and says so, that a key has another type, or is about to have.
@@ -146,14 +156,21 @@ export class KeyWaiters {
   #attempt({ key, type, count }: KeyFeed): void {
     let left = count ?? guessedAttemptsMax;
     let seen = 0;
-    for (const waiter of this.#queues.get(key)?.waiters ?? []) {
+    const queue = this.#queues.get(key);
+    if (queue === undefined) return;
+    for (const waiter of queue.waiters) {
       if (left === 0 || ++seen > seenWaitersMax) return;
       if (waiter.isPromised || (type !== undefined && waiter.type !== type)) continue;
+      if (waiter.countMin > 1 && waiter.countMin > this.#countOf(queue) + (count ?? 0)) continue;
       // The clients behind it would take its element.
       if (waiter.attempts?.append() !== true) return;
       waiter.isPromised = count !== undefined;
       left -= 1;
     }
+  }
+
+  #countOf({ database, name }: Queue): number {
+    return this.#options.contentsOf(database, name)?.count ?? 0;
   }
 
   /** Entries were applied. Clients are called before commands that have waited for locks go on. */
@@ -188,7 +205,7 @@ export class KeyWaiters {
     });
   }
 
-  /** The key is new, another one or gone, or a stream that has something new. */
+  /** The key is new, another one or gone, or a list or stream that has something new. */
   onChange(database: number, name: Buffer): void {
     if (this.#queues.size > 0) this.#look([keyOf(database, name)]);
     if (!this.#streams.isEmpty) this.#streams.onChange(keyOf(database, name));
@@ -261,8 +278,8 @@ export class KeyWaiters {
       let left = contents.count;
       for (const waiter of (queue as Queue).waiters) {
         if (left === 0) break;
-        if (waiter.type !== contents.type) continue;
-        left -= 1;
+        if (waiter.type !== contents.type || waiter.countMin > left) continue;
+        left -= waiter.countMin;
         if (waiter.isCalled || waiter.isPromised) continue;
         waiter.isCalled = true;
         called.push(waiter);

@@ -111,11 +111,11 @@ export class LinkWaits {
     const command = commandOf(record);
     const awaited = command.awaits?.(record.args);
     if (awaited === undefined || 'kind' in awaited) throw new FrameError('it waits for nothing');
-    const { names, type, stream } = awaited;
+    const { names, type, countMin, stream } = awaited;
     if (!names.every((name) => owns(slotOf(record.db, name)))) return undefined;
     const attempts = { isInLog: () => wait.attemptCount > 0, append: () => this.#append(wait) };
     const waiter = keys.join(
-      { database: record.db, names, type, attempts, ...(stream && { stream }) },
+      { database: record.db, names, type, countMin, attempts, ...(stream && { stream }) },
       () => this.#onCall(wait),
     );
     const wait: Wait = {

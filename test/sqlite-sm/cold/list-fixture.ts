@@ -34,6 +34,7 @@ const templates = [
   'LPOP|RPOP $key 2|9|60',
   'LMPOP 2 $key $key LEFT|RIGHT COUNT 1|30',
   'LMOVE $key $key LEFT|RIGHT LEFT|RIGHT',
+  'LMOVEM $key $key LEFT|RIGHT LEFT|RIGHT COUNT|EXACTLY 2|60 OBO|BULK',
   'RPOPLPUSH $key $key',
   'LINDEX $key $index',
   'LRANGE $key $index $index',

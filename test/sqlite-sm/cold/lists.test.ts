@@ -97,6 +97,8 @@ describe('A cold list', () => {
     'LMPOP 1 q RIGHT COUNT 300',
     'BLMPOP 0 2 other q LEFT COUNT 300',
     'LMOVE q t RIGHT LEFT',
+    'LMOVEM q t LEFT LEFT COUNT 500 OBO',
+    'BLMOVEM q t RIGHT LEFT 0 EXACTLY 500 BULK',
     'BRPOPLPUSH q t 0',
     'LINDEX q -2000',
     'LSET q 2000 x',

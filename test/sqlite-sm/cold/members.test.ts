@@ -104,6 +104,18 @@ describe('Elements that have left memory with their names', () => {
     assert.equal(cold.blockingReads, 0);
   });
 
+  it('are moved to another sorted set without a blocking read', () => {
+    for (const text of [
+      'ZMOVE zset to MIN COUNT 100',
+      'BZMOVE zset to MAX 0 COUNT 100',
+      'ZMOVE zset to BYSCORE 2000 +inf COUNT 100',
+      `ZMOVEMEMBER zset to MEMBERS 1 ${nameOf(1)}`,
+    ]) {
+      cold.runFetched(...text.split(' '));
+    }
+    assert.deepEqual([cold.run('ZCARD', 'to'), cold.blockingReads], [301, 0]);
+  });
+
   it('are removed by rank, copied and deleted without a read', () => {
     assert.equal(cold.run('ZREMRANGEBYSCORE', 'zset', '10', '19'), 10);
     assert.equal(cold.run('ZREMRANGEBYRANK', 'zset', '100', '-2'), count - 111);
@@ -141,12 +153,15 @@ describe('Elements that have left memory with their names', () => {
         ZUNIONSTORE to 1 zset, SORT zset, ZRANGE zset 0 -1, ZRANGESTORE to zset 0 400,
         ZRANGEBYSCORE zset 0 400, ZPOPMIN zset 400, ZMPOP 1 zset MAX COUNT 400, SPOP set 30,
         DUMP hash, DUMP zset, COPY zset to, ZREMRANGEBYRANK zset 0 -1, ZREMRANGEBYSCORE zset 0 inf,
-        ZINTERSTORE to 2 set zset, SDIFF set a, ZINTERCARD 2 zset set`;
+        ZINTERSTORE to 2 set zset, SDIFF set a, ZINTERCARD 2 zset set, SUNIONCARD 2 a set,
+        SDIFFCARD 2 set a, ZMOVE zset to MAX COUNT 400, ZMOVE zset to BYSCORE 0 400,
+        BZMOVE zset to MIN 0 COUNT 400, ZMOVE a zset MIN COUNT 30, ZMOVE a zset BYSCORE 0 1`;
       const taken = `SINTER set missing, SDIFFSTORE set missing set, COPY a set REPLACE,
         HLEN hash, SUNIONSTORE set a, ZUNIONSTORE zset 1 a, ZRANGE zset 0 200,
         SORT zset BY nosort LIMIT 0 9, SORT a STORE zset, ZPOPMAX zset 200, SPOP set, DEL hash,
         ZREMRANGEBYRANK zset 0 4000, ZRANGEBYSCORE zset -inf +inf LIMIT 0 9, ZRANGE zset a b,
-        ZMPOP x y z, ZUNIONSTORE to 9 a, SPOP set x`;
+        ZMPOP x y z, ZUNIONSTORE to 9 a, SPOP set x, ZMOVE zset to BYSCORE 0 inf COUNT 200,
+        ZMOVE a zset BYSCORE 0 1 COUNT 9, ZMOVE zset to x`;
       assert.deepEqual(
         refused.split(/,\s+/).filter((text) => !isRefused(text)),
         [],

@@ -77,4 +77,33 @@ describe('Commands on bits', () => {
     run('SETBIT', 'a', '100000000', '1');
     assert.match(String(run('EVAL', source, '1', 'a')), /^-/);
   });
+
+  it('BITRANGEINTARRAY returns offsets, and ends a page of bytes with a whole byte', () => {
+    const ask = (line: string) => harness().run(...line.split(' '));
+    for (const offset of [1, 7, 9, 30]) ask(`SETBIT bits ${offset} 1`);
+    for (const [range, offsets] of [
+      ['0 -1', [1, 7, 9, 30]],
+      ['1 -1', [9, 30]],
+      ['5 10 BIT', [7, 9]],
+      ['-1 -1 BIT ZEROS', [31]],
+      ['28 100 ZEROS BIT', [28, 29, 31]],
+      ['0 -1 LIMIT 3 BIT', [1, 7, 9]],
+      ['0 -1 LIMIT 1', [1, 7]],
+      ['0 -1 LIMIT 2', [1, 7]],
+      ['0 -1 LIMIT 0', []],
+      ['-8 -9', []],
+      ['4 9 ZEROS', []],
+    ] as const) {
+      assert.deepEqual(ask(`BITRANGEINTARRAY bits ${range}`), offsets, range);
+    }
+    assert.deepEqual(ask('BITRANGEINTARRAY missing 0 -1 ZEROS'), []);
+    assert.match(String(ask('BITRANGEINTARRAY missing 0 -1 LIMIT -1')), /^-ERR LIMIT/);
+    assert.match(String(ask('BITRANGEINTARRAY missing 0 -1 LIMIT')), /^-ERR syntax/);
+  });
+
+  it('BITRANGEINTARRAY refuses a reply of hundreds of millions of offsets [slow]', () => {
+    harness().run('SETBIT', 'sparse', String(8 * 60_000_000), '1');
+    const reply = harness().run('BITRANGEINTARRAY', 'sparse', '0', '-1', 'ZEROS');
+    assert.match(String(reply), /^-ERR This takes more time or memory/);
+  });
 });

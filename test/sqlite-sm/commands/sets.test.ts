@@ -147,4 +147,23 @@ describe('Commands of sets', () => {
     assert.equal(run('GET', 's'), wrongType);
     assert.equal(run('TYPE', 's'), '+set');
   });
+
+  it('SUNIONCARD and SDIFFCARD count up to their limit', () => {
+    const ask = (line: string) => harness().run(...line.split(' '));
+    for (const line of ['SADD p a b c', 'SADD q c d e', 'SADD r f', 'SET text 1']) ask(line);
+    for (const [line, count] of [
+      ['SUNIONCARD 4 p q none p', 5],
+      ['SUNIONCARD 3 p q r LIMIT 2', 2],
+      ['SUNIONCARD 3 p q r LIMIT 0 APPROX', 6],
+      ['SDIFFCARD 3 p q none', 2],
+      ['SDIFFCARD 2 p q LIMIT 1', 1],
+      ['SDIFFCARD 2 none p', 0],
+    ] as const) {
+      assert.equal(ask(line), count, line);
+    }
+    assert.match(String(ask('SUNIONCARD 2 p text')), /^-WRONGTYPE/);
+    assert.match(String(ask('SDIFFCARD 1 p APPROX')), /^-ERR syntax/);
+    assert.match(String(ask('SUNIONCARD 1 p LIMIT -1')), /^-ERR LIMIT/);
+    assert.match(String(ask('SUNIONCARD 2 p')), /^-ERR Number of keys/);
+  });
 });

@@ -52,6 +52,11 @@ function indexesOf(question: Question): Indexes[] {
     case 'lmove':
     case 'blmove':
       return key.equals(args[1]!) ? ofPop(question, isWord(args[3]!, 'left'), 1) : [];
+    case 'lmovem':
+    case 'blmovem': {
+      const count = numberOf(args[name === 'lmovem' ? 6 : 7], 1);
+      return key.equals(args[1]!) ? ofPop(question, isWord(args[3]!, 'left'), count) : [];
+    }
     case 'rpoplpush':
     case 'brpoplpush':
       return key.equals(args[1]!) ? ofPop(question, false, 1) : [];

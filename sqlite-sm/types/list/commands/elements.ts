@@ -296,6 +296,7 @@ function pushRun(keyspace: Keyspace, args: readonly Buffer[], isLeft: boolean): 
       editOpen(keyspace, list);
       list.push([value], isLeft);
       saveOpen(keyspace, list);
+      keyspace.onNewElements(keyspace.db, list.data.name as Buffer);
       return list.count;
     },
   };

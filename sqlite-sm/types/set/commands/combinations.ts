@@ -159,34 +159,49 @@ function store(combine: Combine): DataCommand['run'] {
   };
 }
 
-const sintercard: DataCommand['run'] = (keyspace, args) => {
-  const keyCount = parseInteger(args[1] as Buffer);
-  if (keyCount === undefined || keyCount < 1) return noKeys;
-  if (keyCount > args.length - 2) return tooManyKeys;
-  const end = 2 + Number(keyCount);
-  const limit = parseLimit(args.slice(end));
-  if (typeof limit !== 'number') return limit;
-  const sets = readSets(keyspace, args.slice(2, end));
-  if (sets === null) return errors.wrongType;
-  if (limit > 0 && keyspace.features.sampledIntersections && hasSoMany(sets, limit)) return limit;
-  let count = 0;
-  intersection(sets, () => {
-    count++;
-    return count !== limit;
-  });
-  return count;
+/** Counts the members of a result, up to `limit`, which may be infinite. */
+type Count = (keyspace: Keyspace, sets: Sets, limit: number) => number;
+
+function countOf(combine: Combine): Count {
+  return (_keyspace, sets, limit) => {
+    let count = 0;
+    combine(sets, () => ++count < limit);
+    // A union goes on with its next set.
+    return Math.min(count, limit);
+  };
+}
+
+const countIntersection: Count = (keyspace, sets, limit) => {
+  const isSampled = Number.isFinite(limit) && keyspace.features.sampledIntersections;
+  return isSampled && hasSoMany(sets, limit) ? limit : countOf(intersection)(keyspace, sets, limit);
 };
 
-function parseLimit(options: readonly Buffer[]): number | ErrorReply {
+/** `numkeys key [key …] [LIMIT limit]`. The count is exact also with APPROX. */
+function cardinality(count: Count, takesApprox = false): DataCommand['run'] {
+  return (keyspace, args) => {
+    const keyCount = parseInteger(args[1] as Buffer);
+    if (keyCount === undefined || keyCount < 1) return noKeys;
+    if (keyCount > args.length - 2) return tooManyKeys;
+    const end = 2 + Number(keyCount);
+    const limit = parseLimit(args.slice(end), takesApprox);
+    if (typeof limit !== 'number') return limit;
+    const sets = readSets(keyspace, args.slice(2, end));
+    return sets === null ? errors.wrongType : count(keyspace, sets, limit);
+  };
+}
+
+function parseLimit(options: readonly Buffer[], takesApprox: boolean): number | ErrorReply {
   let limit = 0;
-  for (let i = 0; i < options.length; i += 2) {
-    const value = options[i + 1];
-    if (value === undefined || !isWord(options[i] as Buffer, 'limit')) return errors.syntax;
+  for (let at = 0; at < options.length; at++) {
+    const option = options[at] as Buffer;
+    if (takesApprox && isWord(option, 'approx')) continue;
+    const value = options[++at];
+    if (value === undefined || !isWord(option, 'limit')) return errors.syntax;
     const given = parseInteger(value);
     if (given === undefined || given < 0) return negativeLimit;
     limit = Number(given);
   }
-  return limit;
+  return limit === 0 ? Number.POSITIVE_INFINITY : limit;
 }
 
 const facts = { group: 'set', applyVersion: 2 } as const;
@@ -232,25 +247,46 @@ function bothForms(
 const total = 'O(N) for N members in all sets';
 const smallestTimesSets = 'O(K * N) for K keys, N members in the smallest set';
 
+const cardinalityFacts = {
+  ...facts,
+  arity: -3,
+  arguments: [
+    arg.integer('numkeys'),
+    arg.key('key', arg.multiple),
+    arg.integer('limit', { token: 'LIMIT', ...arg.optional }),
+  ],
+  flags: ['readonly'],
+  keySpecs: [countedKeys(1, 'RO', 'access')],
+} as const;
+
 export const setCombinations: readonly DataCommand[] = [
   ...bothForms('sdiff', 'only the first set has', total, difference, ['OW', 'update']),
   ...bothForms('sinter', 'all the sets have', smallestTimesSets, intersection, ['RW', 'update']),
   ...bothForms('sunion', 'any of the sets has', total, union, ['OW', 'update'], sum),
-  ...commandRows(facts, [
+  ...commandRows(cardinalityFacts, [
+    {
+      name: 'sdiffcard',
+      applyVersion: 22,
+      since: '8.10.0',
+      summary: 'Count the members that only the first set has.',
+      complexity: total,
+      run: cardinality(countOf(difference)),
+    },
     {
       name: 'sintercard',
-      arity: -3,
-      arguments: [
-        arg.integer('numkeys'),
-        arg.key('key', arg.multiple),
-        arg.integer('limit', { token: 'LIMIT', ...arg.optional }),
-      ],
-      flags: ['readonly'],
-      keySpecs: [countedKeys(1, 'RO', 'access')],
       since: '7.0.0',
       summary: 'Count the members that all the sets have.',
       complexity: smallestTimesSets,
-      run: sintercard,
+      run: cardinality(countIntersection),
+    },
+    {
+      name: 'sunioncard',
+      applyVersion: 22,
+      arguments: cardinalityFacts.arguments.toSpliced(2, 0, arg.token('APPROX', arg.optional)),
+      since: '8.10.0',
+      summary: 'Count the members that any of the sets has.',
+      complexity: total,
+      run: cardinality(countOf(union), true),
     },
   ]),
 ];

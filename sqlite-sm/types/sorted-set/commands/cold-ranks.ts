@@ -6,6 +6,7 @@ import { parseInteger } from '../../../base/integers.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
 import { PagedElements } from '../../../keyspace/containers/paged/paged-elements.js';
 import {
+  blockingWeight,
   coldAmong,
   coldMembers,
   commandNameOf,
@@ -15,6 +16,7 @@ import {
 import type { SortedSet } from '../sorted-set.js';
 import type { Ranks } from './bounds.js';
 import { predictCandidates } from './geo/searches.js';
+import { parseBlockingSelection, parseSelection, type Selection, selectedRanks } from './moves.js';
 import { predictRanks } from './ranges.js';
 
 /** When a pop comes this close to a cold member, so many more members are fetched. */
@@ -39,7 +41,7 @@ export function* coldRanks(set: SortedSet, args: readonly Buffer[], key: Buffer)
   if (ranges !== undefined) return;
   yield* coldMembers(set, args, key);
   // Queues of delayed jobs take the lowest scores in their scripts.
-  const pop = /^(eval|fcall)/.test(name) ? { end: 'min', count: 1 } : popOf(name, args);
+  const pop = /^(eval|fcall)/.test(name) ? { end: 'min', count: 1 } : popOf(name, args, key);
   if (pop !== undefined) yield* ofPop(set, large, pop);
 }
 
@@ -48,9 +50,14 @@ export function rankReads(set: SortedSet, args: readonly Buffer[], key: Buffer):
   const { large } = set.data;
   if (!(large instanceof PagedElements)) return 0;
   const name = commandNameOf(args);
+  const move = selectionOf(name, args);
+  // The target of a move reads the members that it has already, which only the source can name.
+  if (move !== undefined && !args[1]!.equals(key)) {
+    return blockingWeight * coldAmong(large, move.count);
+  }
   const ranges = rangesOf(set, large, name, args, key);
   const ofRanges = ranges?.reduce((sum, { first, end }) => sum + end - first, 0);
-  const count = ofRanges ?? popOf(name, args)?.count;
+  const count = ofRanges ?? popOf(name, args, key)?.count;
   if (count === undefined) return memberReads(set, args, key);
   return coldAmong(large, count) / (isRemoval(name) ? inOneRead.count : 1);
 }
@@ -85,6 +92,8 @@ function ranksOf(
   args: readonly Buffer[],
   key: Buffer,
 ) {
+  const move = args[1]!.equals(key) ? selectionOf(name, args) : undefined;
+  if (typeof move?.from === 'function') return movedRanks(set, move);
   if (name === 'dump') return { first: 0, end: set.count };
   if (name !== 'sort' && name !== 'sort_ro') return predictRanks(set, large, name, args, key);
   // With a pattern that sorts nothing, only the members within the limit are read.
@@ -93,7 +102,25 @@ function ranksOf(
   return { first: 0, end: isPart || !args[1]!.equals(key) ? 0 : set.count };
 }
 
-function popOf(name: string, args: readonly Buffer[]): Pop | undefined {
+/** Undefined for other commands than ZMOVE and BZMOVE, and for invalid arguments. */
+function selectionOf(name: string, args: readonly Buffer[]): Selection | undefined {
+  if (name !== 'zmove' && name !== 'bzmove') return undefined;
+  const selection = name === 'zmove' ? parseSelection(args) : parseBlockingSelection(args);
+  return 'kind' in selection ? undefined : selection;
+}
+
+function movedRanks(set: SortedSet, selection: Selection): Ranks | undefined {
+  let ranks: Ranks | undefined;
+  // An entry may be paused, and must not pay for this.
+  set.data.owner.budget.free(() => {
+    ranks = selectedRanks(set, selection);
+  });
+  return ranks;
+}
+
+function popOf(name: string, args: readonly Buffer[], key: Buffer): Pop | undefined {
+  const move = args[1]!.equals(key) ? selectionOf(name, args) : undefined;
+  if (typeof move?.from === 'string') return { end: move.from, count: move.count };
   const countOf = (text?: Buffer) => Math.max(0, Number((text && parseInteger(text)) ?? 1));
   if (/^bzpopm(in|ax)$/.test(name)) return { end: name.slice(-3), count: 1 };
   if (/^zpopm(in|ax)$/.test(name)) return { end: name.slice(-3), count: countOf(args[2]) };

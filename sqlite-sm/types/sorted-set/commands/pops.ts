@@ -13,29 +13,25 @@ import {
 import { commandRows } from '../../../keyspace/command-api/rows.js';
 import { type DataCommand, firstKey } from '../../../keyspace/command-api/table.js';
 import { type ScoredMember, type SortedSet, sortedSetType } from '../sorted-set.js';
+import type { Ranks } from './bounds.js';
 import { scoredMembers } from './replies.js';
 
-const notPositive = errorReply('ERR value is out of range, must be positive');
+export const notPositive = errorReply('ERR value is out of range, must be positive');
 
-const ends = ['min', 'max'] as const;
-type End = (typeof ends)[number];
+export const ends = ['min', 'max'] as const;
+export type End = (typeof ends)[number];
 
 function take(set: SortedSet, end: End, count: number): ScoredMember[] {
-  const { first, last } = ranksOf(set, end, count);
+  const { first, end: last } = ranksAtEnd(set, end, count);
   const members = set.slice(first, last);
   set.removeRanks(first, last);
   return end === 'min' ? members : members.reverse();
 }
 
-/** `last` is excluded. */
-function ranksOf(
-  { count }: SortedSet,
-  end: End,
-  taken: number,
-): { readonly first: number; readonly last: number } {
+export function ranksAtEnd({ count }: SortedSet, end: End, taken: number): Ranks {
   return end === 'min'
-    ? { first: 0, last: Math.min(taken, count) }
-    : { first: Math.max(0, count - taken), last: count };
+    ? { first: 0, end: Math.min(taken, count) }
+    : { first: Math.max(0, count - taken), end: count };
 }
 
 function popFrom(end: End): DataCommand['run'] {
@@ -46,7 +42,7 @@ function popFrom(end: End): DataCommand['run'] {
     const set = keyspace.edit(args[1] as Buffer, sortedSetType);
     if (set === null) return errors.wrongType;
     if (args[2] !== undefined) {
-      const { first, last } = ranksOf(set, end, Number(given));
+      const { first, end: last } = ranksAtEnd(set, end, Number(given));
       const reply = scoredMembers(set, first, last, end === 'max');
       set.removeRanks(first, last);
       keyspace.save(set);

@@ -29,6 +29,7 @@ const writableBits = 8 * 64 * MiB;
 export const noBitOffset = errorReply('ERR bit offset is not an integer or out of range');
 const noBit = errorReply('ERR bit is not an integer or out of range');
 const neitherBit = errorReply('ERR The bit argument must be 1 or 0.');
+const negativeLimit = errorReply("ERR LIMIT can't be negative");
 const oneSource = errorReply('ERR BITOP NOT must be called with a single source key.');
 
 /** The place of `width` bits that are to be read or written; undefined when there is none. */
@@ -162,6 +163,58 @@ function bitpos(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   // Without an end, the string counts as followed by zeros.
   const isOpen = bit === 0 && args[4] === undefined && range.first < range.end;
   return found < 0 && isOpen ? range.end : found;
+}
+
+interface WantedOffsets extends GivenRange {
+  readonly limit: number;
+  readonly isSet: boolean;
+}
+
+/** `key start end`, and in any order `BYTE|BIT`, `LIMIT count` and `ZEROS`. */
+function parseWantedOffsets(args: readonly Buffer[]): WantedOffsets | ErrorReply {
+  const start = parseInteger(args[2]!);
+  const end = parseInteger(args[3]!);
+  if (start === undefined || end === undefined) return errors.notInteger;
+  const wanted = { start, end, isInBits: false, limit: Number.POSITIVE_INFINITY, isSet: true };
+  for (let at = 4; at < args.length; at++) {
+    const option = args[at]!;
+    if (isWord(option, 'zeros')) wanted.isSet = false;
+    else if (isWord(option, 'limit') && at + 1 < args.length) {
+      const limit = parseInteger(args[++at]!);
+      if (limit === undefined) return errors.notInteger;
+      if (limit < 0) return negativeLimit;
+      wanted.limit = Number(limit);
+    } else {
+      const isInBits = parseUnit(option);
+      if (typeof isInBits === 'object') return isInBits;
+      wanted.isInBits = isInBits;
+    }
+  }
+  return wanted;
+}
+
+function bitrangeintarray(keyspace: Keyspace, args: readonly Buffer[]): Reply {
+  const wanted = parseWantedOffsets(args);
+  if ('kind' in wanted) return wanted;
+  const value = keyspace.strings.view(args[1]!);
+  if (value === null) return errors.wrongType;
+  const { limit, isSet, isInBits } = wanted;
+  if (value === undefined || limit === 0 || isBackwards(wanted.start, wanted.end)) return [];
+  let { first, end } = rangeWithin(wanted, value.length);
+  const offsets: number[] = [];
+  for (
+    let at = findBit(value, isSet, first, end);
+    at >= 0;
+    at = findBit(value, isSet, first, end)
+  ) {
+    // The reply can be a hundred times as long as the string.
+    keyspace.budget.copy(0);
+    keyspace.budget.visit(1);
+    first = at + 1;
+    // A page ends with a whole byte, so that the next can begin at the following one.
+    if (offsets.push(at) === limit) end = isInBits ? first : 8 * Math.ceil(first / 8);
+  }
+  return offsets;
 }
 
 const newerOperators = ['diff', 'diff1', 'andor', 'one'] as const;
@@ -309,6 +362,25 @@ export const bitmapCommands = commandRows({ group: 'bitmap', applyVersion: 3 }, 
     summary: 'Find the first 0 or the first 1 among the bits of a string.',
     complexity: 'O(N) for N bytes looked at',
     run: bitpos,
+  },
+  {
+    name: 'bitrangeintarray',
+    arity: -4,
+    arguments: [
+      arg.key(),
+      arg.integer('start'),
+      arg.integer('end'),
+      arg.oneOfTokens('unit', ['BYTE', 'BIT'], arg.optional),
+      arg.integer('count', { token: 'LIMIT', ...arg.optional }),
+      arg.token('ZEROS', arg.optional),
+    ],
+    flags: ['readonly'],
+    keySpecs: [firstKey('RO', 'access')],
+    applyVersion: 22,
+    since: '8.12.0',
+    summary: 'Return the offsets of the bits of a string that are 1, or of those that are 0.',
+    complexity: 'O(N + M) for N bytes looked at, M offsets returned',
+    run: bitrangeintarray,
   },
   {
     name: 'getbit',

@@ -47,6 +47,14 @@ describe('A client that waits for keys of two groups', () => {
     assert.equal(sentBytes, before, 'nothing is sent while it waits');
   }
 
+  /** A proxy pings a leader that waits for it, so only the logs have to stand still. */
+  function assertWaits(): void {
+    assert.equal(answerIn(1000), '');
+    const before = indexes();
+    assert.equal(answerIn(1000), '');
+    assert.deepEqual(indexes(), before);
+  }
+
   /** As far as the groups are concerned. Nothing comes with the slot. */
   function moveC(): void {
     const [first, second] = proxy.groups;
@@ -81,6 +89,48 @@ describe('A client that waits for keys of two groups', () => {
       });
     }
   }
+
+  for (const target of ['a', 'b']) {
+    it(`waits in BLMOVEM to ${target} until its list has grown long enough`, () => {
+      client.send(`BLMOVEM d ${target} LEFT RIGHT 0 EXACTLY 3 BULK`);
+      assertWaits();
+      other.ask('RPUSH d x', 'RPUSH d y');
+      assertWaits();
+      // A later client that needs less is not held up.
+      assert.equal(other.ask('BLPOP d 0'), popped('d', 'x'));
+      other.ask('LINSERT d AFTER y z', 'RPUSHX d last');
+      assert.equal(answerIn(500), '*3 $1 y $1 z $4 last');
+      assert.equal(other.ask('EXISTS d', `LLEN ${target}`), ':0 :3');
+    });
+
+    it(`times out in BLMOVEM to ${target} while its list is too short`, () => {
+      other.ask('RPUSH d x');
+      client.send(`BLMOVEM d ${target} LEFT RIGHT 0.1 EXACTLY 2 OBO`);
+      assert.equal(answerIn(1000), '*-1');
+      assert.equal(other.ask('LLEN d'), ':1');
+    });
+
+    it(`waits in BZMOVE to ${target} until its sorted set has a member`, () => {
+      client.send(`BZMOVE d ${target} MAX 0 COUNT 5`);
+      assertWaits();
+      other.ask('ZADD d 1 x 2 y');
+      assert.equal(answerIn(500), '*2 *2 $1 y $1 2 *2 $1 x $1 1');
+      assert.equal(other.ask('EXISTS d', `ZCARD ${target}`), ':0 :2');
+    });
+  }
+
+  it('gets its elements from a run of pushes onto a long list', () => {
+    const elements = Array.from({ length: 2000 }, (_, at) => `element-${at}`);
+    other.ask(`RPUSH d ${elements.join(' ')}`);
+    client.send('BLMOVEM d a LEFT RIGHT 0 EXACTLY 2050 BULK');
+    assertWaits();
+    other.ask(...Array(50).fill('RPUSH d x'));
+    assert.match(answerIn(500), /^\*2050 /);
+  });
+
+  it('does not wait in BZMOVE from a key to itself', () => {
+    assert.equal(client.ask('BZMOVE a a MIN 0'), '*-1');
+  });
 
   it('finds a key behind a thousand others', () => {
     const keys = Array.from({ length: 1000 }, (_, at) => `key:${at}`);
