@@ -2,6 +2,7 @@
 // and {a} belong to the groups 1, 2 and 3.
 
 import assert from 'node:assert/strict';
+import { eventually, pause } from './eventually.js';
 import { lines } from './moving/fixture.js';
 import type { RespConnection } from './resp-connection.js';
 import { ask, createIndex, fill, Searching, totalOf } from './search-fixture.js';
@@ -182,7 +183,13 @@ describe('Search in a cluster', () => {
 
   it('refuses to create an index that exists without a log entry', async () => {
     await totalOf(searching.holt);
-    const before = await lastIndexes();
+    // The coordinator still logs that all groups have the index, at one of its ticks of 100 ms.
+    const before = await eventually('the logs stand still', async () => {
+      const indexes = await lastIndexes();
+      await pause(500);
+      assert.deepEqual(await lastIndexes(), indexes);
+      return indexes;
+    });
     assert.equal(await ask(searching.holt, createIndex), '-Index already exists');
     assert.deepEqual(await lastIndexes(), before);
   });
