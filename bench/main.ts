@@ -14,6 +14,7 @@ import { join, resolve } from 'node:path';
 import yargs from 'yargs';
 import { hideBin } from 'yargs/helpers';
 import { Failure, UsageError } from '../cluster-scripts/failure.js';
+import { measureApplications } from './applications/main.js';
 import { chartText } from './chart.js';
 import { commitText } from './commit.js';
 import { contest, say, turnsOf } from './contest.js';
@@ -59,7 +60,8 @@ const args = await yargs(hideBin(process.argv))
     default: '',
     describe:
       'Only the rows whose name matches this regular expression, in any case. ' +
-      '`vectors` measures vector search instead, and `vectors:REGEXP` some parts of that. ' +
+      '`applications` or `applications:TEXT` measures the loads of applications instead. ' +
+      '`vectors` measures vector search, and `vectors:REGEXP` some parts of that. ' +
       '`scaling` or `scaling:PART` measures more servers and more groups',
   })
   .option('holt', {
@@ -110,6 +112,8 @@ try {
 async function main(): Promise<void> {
   const deadlineMs = performance.now() + args.minutes * 60_000;
   const settings = checkedSettings();
+  const applications = /^applications(?::(.*))?$/i.exec(args.rows);
+  if (applications !== null) return measureApplications(applications[1] ?? '', args);
   const vectors = /^vectors(?::(.*))?$/i.exec(args.rows);
   if (vectors !== null) return measureVectors(vectors[1] ?? '', args.port, args.quick);
   const scaling = /^scaling(?::(.*))?$/i.exec(args.rows);

@@ -200,7 +200,7 @@ const layers: readonly { readonly folder: string; readonly may: readonly RegExp[
       /^(resp|raft|sqlite-sm)\/internal\.ts$/,
       /^cluster-scripts\/(?!main)/,
       /^src\/client\/index\.ts$/,
-      /^(yargs.*|ioredis|pg|playwright-core)$/,
+      /^(yargs.*|bullmq|ioredis|pg|playwright-core)$/,
       /^node:/,
     ],
   },
