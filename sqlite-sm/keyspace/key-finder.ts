@@ -50,7 +50,7 @@ export interface KeyFinderOptions {
   readonly accesses: AccessClock;
   /**
    * Clients that wait for the key have to look at it: it has come to have elements, in whatever
-   * way, or is gone. It may yet be undone.
+   * way, is a list that has grown, or is gone. It may yet be undone.
    */
   readonly onNewElements: (db: number, name: Buffer) => void;
   /** As `onNewElements`, for all keys of a database: it was emptied. */
