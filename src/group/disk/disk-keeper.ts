@@ -23,14 +23,15 @@ import { type Balance, DiskAccount, type DiskReading } from './account.js';
 import type { ClaimRow } from './claim-table.js';
 import {
   assumedSnapshotSeconds,
+  averageOf,
   isComparable,
   isPastSoftLimit,
   lastingBytesPerSecond,
   logBytesPerSecond,
   needsSnapshot,
+  type SnapshotAverage,
   type SnapshotTiming,
   scaledSeconds,
-  type TimedSnapshot,
 } from './log-pace.js';
 
 /** What only the file system can tell. */
@@ -90,10 +91,9 @@ const exhaustedShare = 1 / 32;
 /** A snapshot that has failed is tried again this soon, because writes depend on it. */
 const retryMs = 5000;
 /**
- * The times of snapshots vary threefold, so one quick snapshot lowers the estimate only this far.
+ * The first snapshot that is timed is often a quick one before the load. So it lowers the expected
+ * time only to this share of the assumed time.
  */
-const keptTimeShare = 0.9;
-/** The same for an assumed time, which would otherwise slow writes for the next ten snapshots. */
 const keptAssumptionShare = 0.5;
 const rateSeconds = 2;
 /** A copy yields to clients until the log comes this close to the rate at which they are slowed. */
@@ -119,8 +119,7 @@ export class DiskKeeper implements LogSpace, Backlog {
   #logRate = 0;
   #begunAtMs = Number.NEGATIVE_INFINITY;
   #stuckSinceMs: number | undefined;
-  /** How long snapshots have taken lately, and how large the last one was. */
-  #timed: TimedSnapshot | undefined;
+  #timed: SnapshotAverage | undefined;
 
   constructor(options: DiskKeeperOptions) {
     this.#options = options;
@@ -197,15 +196,16 @@ export class DiskKeeper implements LogSpace, Backlog {
 
   onSnapshotTaken(bytes: number, milliseconds: number): void {
     const { limits } = this.account;
-    const timedSeconds = this.#timedFor(limits?.own.databaseBytes ?? bytes)?.seconds;
-    const keptSeconds =
-      timedSeconds === undefined
-        ? keptAssumptionShare * (limits === undefined ? 0 : assumedSnapshotSeconds(limits))
-        : keptTimeShare * timedSeconds;
-    this.#timed = { seconds: Math.max(milliseconds / 1000, keptSeconds), bytes };
+    const seconds = milliseconds / 1000;
+    const earlier = this.#timedFor(limits?.own.databaseBytes ?? bytes);
+    const assumedSeconds = limits === undefined ? 0 : assumedSnapshotSeconds(limits);
+    this.#timed =
+      earlier === undefined
+        ? { seconds: Math.max(seconds, keptAssumptionShare * assumedSeconds), bytes, count: 1 }
+        : averageOf(earlier, { seconds, bytes });
   }
 
-  #timedFor(databaseBytes: number): TimedSnapshot | undefined {
+  #timedFor(databaseBytes: number): SnapshotAverage | undefined {
     return this.#timed && isComparable(this.#timed, databaseBytes) ? this.#timed : undefined;
   }
 

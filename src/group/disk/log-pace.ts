@@ -2,13 +2,16 @@
 // snapshot has ended (docs/decisions/flow-control.md#the-log). Pure functions.
 //
 // A snapshot frees only the log from before its start. So when snapshots follow each other without
-// a pause, the log holds what was written during two of them, and each may take half of the
-// allowance. Spending all room during one snapshot would leave none for the next.
+// a pause, the log holds what was written during two of them. Spending all room during one snapshot
+// would leave none for the next.
+//
+// The times of snapshots vary with the host's other work. So writers get a steady rate, at which
+// two usual snapshots fill half of the allowance. The rest is for a snapshot that takes longer.
 
 import type { Balance } from './account.js';
 
 export interface SnapshotTiming {
-  /** How long a snapshot of this replica is expected to take. */
+  /** How long a snapshot of this replica usually takes. */
   readonly expectedSeconds: number;
   /** Of the one under way; 0 without one. */
   readonly elapsedSeconds: number;
@@ -21,14 +24,31 @@ export interface TimedSnapshot {
   readonly bytes: number;
 }
 
+/** The usual time of recent snapshots, and the size of the newest. */
+export interface SnapshotAverage extends TimedSnapshot {
+  /** How many snapshots were timed. */
+  readonly count: number;
+}
+
 /** Below this share of the allowance, writes are never slowed. */
 const softShare = 1 / 4;
 /** From this share on, snapshots are taken whether they are due or not. */
 const earlyShare = 0.65;
-/** The share of the allowance for the time of one snapshot. */
-const cycleShare = 0.55;
-/** The room is to last this much longer than expected. If it does not, the rate falls gradually. */
-const lateShare = 0.7;
+/**
+ * The share of the allowance for the usual time of one snapshot. It is above `softShare`, or steady
+ * writers would get a burst of full speed after each snapshot.
+ */
+const cycleShare = 0.26;
+/** The rate stays the same until a snapshot has taken this many times as long as expected. */
+const slowFactor = 1.875;
+/** Room for this share of its time is left even then, so that the rate can fall gradually. */
+const lateShare = 1 / 3;
+/** Together: the room is to last this many times as long as a snapshot is expected to take. */
+const lastingFactor = (1 + lateShare) * slowFactor;
+/** A snapshot begins this much before the room would lower the rate, or it always would. */
+const beginFactor = 1.1;
+/** The expected time follows about this many snapshots. */
+const averagedCount = 8;
 /** Until one was timed: a write-back, a copy and a check, beside a heavy load. */
 const assumedBytesPerSecond = 40 * 1024 * 1024;
 
@@ -45,11 +65,24 @@ export function isComparable(timed: TimedSnapshot, databaseBytes: number): boole
 
 /**
  * How long a snapshot of `live.db` takes now. The first one of a growing database is quick, and the
- * next would begin too late by its time. The result must not be kept as a time that was measured:
- * it would be scaled again with each snapshot, and slow writes more and more.
+ * next would begin too late by its time. The result must be kept only together with `liveBytes`:
+ * otherwise it would be scaled again with each snapshot, and slow writes more and more.
  */
 export function scaledSeconds({ seconds, bytes }: TimedSnapshot, liveBytes: number): number {
   return seconds * Math.min(Math.max(liveBytes / bytes, 1), 2);
+}
+
+/**
+ * A moving average. If one slow snapshot set the expected time alone, writes would be slowed most
+ * just when the host has recovered. But the room is always planned to last as long as the newest
+ * snapshot took, because the disk may have turned slow for good.
+ */
+export function averageOf(earlier: SnapshotAverage, newest: TimedSnapshot): SnapshotAverage {
+  const count = earlier.count + 1;
+  const earlierSeconds = scaledSeconds(earlier, newest.bytes);
+  const step = (newest.seconds - earlierSeconds) / Math.min(count, averagedCount);
+  const seconds = Math.max(earlierSeconds + step, newest.seconds / lastingFactor);
+  return { seconds, bytes: newest.bytes, count };
 }
 
 export function isPastSoftLimit({ total, allowanceBytes }: Balance): boolean {
@@ -63,7 +96,7 @@ export function needsSnapshot(balance: Balance, { expectedSeconds }: SnapshotTim
   if (own.logBytes === 0 || own.logBytes < total.logBytes / total.withLogCount / 2) return false;
   if (total.logBytes > earlyShare * allowanceBytes) return true;
   // As late as possible, because each snapshot writes and checks the whole database.
-  const neededBytes = (1 + lateShare) * expectedSeconds * total.logRate;
+  const neededBytes = beginFactor * lastingFactor * expectedSeconds * total.logRate;
   return isPastSoftLimit(balance) && roomBytes < neededBytes;
 }
 
@@ -77,11 +110,12 @@ export function logBytesPerSecond(balance: Balance, roomBytes: number, timing: S
 export function lastingBytesPerSecond(balance: Balance, roomBytes: number, timing: SnapshotTiming) {
   if (roomBytes <= 0) return 0;
   const { own, total, allowanceBytes } = balance;
-  const seconds = Math.max(timing.expectedSeconds, timing.elapsedSeconds);
-  const leftSeconds = Math.max(seconds - timing.elapsedSeconds, timing.transferSeconds);
+  const { expectedSeconds, elapsedSeconds, transferSeconds } = timing;
+  const plannedSeconds = Math.max(slowFactor * expectedSeconds, elapsedSeconds);
+  const leftSeconds = Math.max(plannedSeconds - elapsedSeconds, transferSeconds);
   const ofServer = Math.min(
-    roomBytes / (leftSeconds + lateShare * seconds),
-    (cycleShare * Math.max(allowanceBytes, roomBytes)) / seconds,
+    roomBytes / (leftSeconds + lateShare * plannedSeconds),
+    (cycleShare * Math.max(allowanceBytes, roomBytes)) / expectedSeconds,
   );
   // A replica gets an equal share, and whatever the others leave.
   const othersRate = total.logRate - own.logRate;

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { DiskAccount, type DiskReading } from '../../../../src/group/disk/account.js';
 import { ClaimTable } from '../../../../src/group/disk/claim-table.js';
 import {
+  averageOf,
   logBytesPerSecond,
   needsSnapshot,
   scaledSeconds,
@@ -196,7 +197,8 @@ describe('The pace of the log', () => {
         taking = { elapsedSeconds: 0, freedBytes: logBytes };
       if (taking && ++taking.elapsedSeconds >= secondsOf(count)) {
         logBytes -= taking.freedBytes;
-        expectedSeconds = secondsOf(count++);
+        const timed = (seconds: number) => ({ seconds, bytes: GiB, count: 10 });
+        expectedSeconds = averageOf(timed(expectedSeconds), timed(secondsOf(count++))).seconds;
         taking = undefined;
       }
       assert(replica.update({ logBytes: logBytes + rate, logRate: rate }).roomBytes > 0);
@@ -205,14 +207,20 @@ describe('The pace of the log', () => {
     return { rates: rates.slice(100), count };
   }
 
-  it('is steady when snapshots follow each other, and uses most of the allowance', () => {
+  it('is steady when snapshots follow each other', () => {
     const { rates } = run(() => 20, 200 * MiB);
-    assert(Math.min(...rates) > 35 && Math.max(...rates) < 57, `${rates}`);
+    assert(Math.min(...rates) > 26 && Math.max(...rates) < 27, `${rates}`);
+  });
+
+  it('keeps over half of its mean during and after a snapshot that takes twice as long', () => {
+    const { rates } = run((snapshot) => (snapshot === 10 ? 40 : 20), 200 * MiB);
+    const mean = rates.reduce((sum, rate) => sum + rate) / rates.length;
+    assert(Math.min(...rates) > 0.55 * mean, `${rates}`);
   });
 
   it('never stops writes when a snapshot takes three times as long as expected', () => {
     const { rates } = run((snapshot) => (snapshot % 4 === 3 ? 60 : 20), 200 * MiB);
-    assert(Math.min(...rates) > 0.1);
+    assert(Math.min(...rates) > 2, `${rates}`);
   });
 
   it('slows nobody, and takes no more snapshots than it must, under a load that fits', () => {
@@ -228,5 +236,24 @@ describe('The expected time of a snapshot', () => {
       scaledSeconds({ seconds: 10, bytes: 1000 }, bytes),
     );
     assert.deepEqual(seconds, [10, 10, 15, 20]);
+  });
+
+  it('is the mean of the first snapshots, and later follows each by an eighth', () => {
+    const after = (count: number) =>
+      averageOf({ seconds: 10, bytes: 1000, count }, { seconds: 18, bytes: 1000 }).seconds;
+    assert.deepEqual([1, 3, 7, 100].map(after), [14, 12, 11, 11]);
+  });
+
+  it('is averaged at the size of the newest snapshot', () => {
+    const average = averageOf({ seconds: 10, bytes: 1000, count: 9 }, { seconds: 15, bytes: 1500 });
+    assert.deepEqual(average, { seconds: 15, bytes: 1500, count: 10 });
+  });
+
+  it('rises at once when a disk has turned ten times slower', () => {
+    const average = averageOf(
+      { seconds: 10, bytes: 1000, count: 9 },
+      { seconds: 100, bytes: 1000 },
+    );
+    assert.equal(average.seconds, 40);
   });
 });
