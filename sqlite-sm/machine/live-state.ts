@@ -337,7 +337,7 @@ export class LiveState {
       this.#savedDataBytes = dataBytes;
       if (this.#status === 'open') compare?.();
       this.#tellWaiting();
-      if (this.#status === 'open') this.valueMemory.look();
+      if (this.#status === 'open') this.valueMemory.onSaved();
     };
     try {
       this.#writeBack.begin(onSaved);

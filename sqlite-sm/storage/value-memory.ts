@@ -319,6 +319,16 @@ export class ValueMemory {
     else if (this.#isBatchDue || !this.#options.collections().recent.isEmpty) this.#reclaim();
   }
 
+  /**
+   * A write-back has ended, so its values may leave. Under heavy writing the next one begins at
+   * once, and a pass that failed before must not count for it: writers would stay slowed for memory
+   * that is ready to be freed.
+   */
+  onSaved(): void {
+    this.#stuckBytes = Number.NEGATIVE_INFINITY;
+    this.look();
+  }
+
   get #isBatchDue(): boolean {
     const { byteLength } = this.#options.elements();
     const grownBytes = this.#use.dataBytes - this.#batchStart.dataBytes;
