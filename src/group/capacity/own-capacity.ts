@@ -84,6 +84,10 @@ export class OwnCapacity {
     return this.disk.whyNoRoomFor(this.liveBytes);
   }
 
+  get isDiskReadingOutdated(): boolean {
+    return this.keeper.isOutdated;
+  }
+
   /** The size of `live.db`, and about that of the next snapshot. */
   get liveBytes(): number {
     return this.disk.balance?.reading.liveBytes ?? 0;

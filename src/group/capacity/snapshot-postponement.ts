@@ -29,7 +29,7 @@ const ageMsMax = 24 * hourMs;
 export interface PostponementOptions {
   readonly settings: Pick<ServerOptions, 'snapshotMinLogSize' | 'snapshotPeriodSeconds'>;
   readonly machine: { readonly dataBytes: number; readonly writeBacks: WriteBackSchedule };
-  readonly capacity: Pick<OwnCapacity, 'liveBytes'>;
+  readonly capacity: Pick<OwnCapacity, 'isDiskReadingOutdated' | 'liveBytes'>;
   readonly clock: Pick<Clock, 'monotonicMs'>;
   /** Whether the replica has not yet applied the log that it started with. */
   readonly isRecovering: () => boolean;
@@ -49,6 +49,8 @@ export class SnapshotPostponement {
 
   whenDueBySize(logBytes: number, newestBytes: number): boolean {
     const { settings, capacity, machine } = this.#options;
+    // The next one can be due as soon as a snapshot ends, and would fail for lack of space.
+    if (capacity.isDiskReadingOutdated) return true;
     const { snapshotMinLogSize } = settings;
     if (snapshotMinLogSize !== defaultRaftOptions.snapshotMinLogSize) return false;
     const { liveBytes } = capacity;

@@ -109,6 +109,8 @@ export class DiskKeeper implements LogSpace, Backlog {
     disk: 'ok',
   };
   takesCommands = true;
+  /** A snapshot has ended since the last measurement, which still counts its predecessor. */
+  isOutdated = false;
   readonly #options: DiskKeeperOptions;
   #parts: KeptParts | undefined;
   #isMeasuring = false;
@@ -196,6 +198,7 @@ export class DiskKeeper implements LogSpace, Backlog {
 
   onSnapshotTaken(bytes: number, milliseconds: number): void {
     const { limits } = this.account;
+    this.isOutdated = true;
     const seconds = milliseconds / 1000;
     const earlier = this.#timedFor(limits?.own.databaseBytes ?? bytes);
     const assumedSeconds = limits === undefined ? 0 : assumedSnapshotSeconds(limits);
@@ -227,9 +230,12 @@ export class DiskKeeper implements LogSpace, Backlog {
     // A disk that does not answer is asked once, and not again and again.
     if (this.#isMeasuring || this.#parts === undefined) return;
     this.#isMeasuring = true;
+    const timed = this.#timed;
     this.#options.measure(this.#hasUnfinished, (found) => {
       this.#isMeasuring = false;
       if (this.#parts === undefined || found === undefined) return;
+      // Another snapshot may have ended while the disk was being asked.
+      this.isOutdated = timed !== this.#timed;
       this.#update(found, this.#parts);
       this.#giveWay(this.account.balance!, this.#parts);
       this.#shortenLog(this.#parts);

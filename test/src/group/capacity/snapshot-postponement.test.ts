@@ -22,6 +22,7 @@ interface Case {
 class Replica {
   nowMs = 0;
   logMiB = 0;
+  isDiskReadingOutdated = false;
   dataMiB: number;
   readonly taken: { logMiB: number; dataMiB: number; hours: number }[] = [];
   readonly #schedule: SnapshotSchedule;
@@ -37,6 +38,9 @@ class Replica {
     const sizes = {
       get dataBytes() {
         return replica.dataMiB * MiB;
+      },
+      get isDiskReadingOutdated() {
+        return replica.isDiskReadingOutdated;
       },
       get liveBytes() {
         return this.dataBytes * (given.savedShare ?? 1);
@@ -113,6 +117,14 @@ describe('The postponement of snapshots', () => {
 
   it('does not apply to a size that the operator has chosen', () => {
     assert.equal(begunAt({ minLogSize: 511 * MiB }), 512);
+  });
+
+  it('lasts until the disk was measured after the previous snapshot', () => {
+    const replica = new Replica({ minLogSize: 100 * MiB });
+    replica.isDiskReadingOutdated = true;
+    assert.equal(replica.run(3, 50, 200).taken.length, 0);
+    replica.isDiskReadingOutdated = false;
+    assert.equal(replica.run(1, 50).taken.length, 1);
   });
 
   it('differs between the replicas of a group', () => {

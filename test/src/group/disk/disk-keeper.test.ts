@@ -54,6 +54,16 @@ describe('The rate that the disk keeper allows', () => {
   });
 });
 
+describe('The reading of the disk keeper', () => {
+  it('is outdated from the end of a snapshot until the next measurement', () => {
+    const keeper = keeperOf();
+    keeper.onSnapshotTaken(GiB, 20_000);
+    assert.equal(keeper.isOutdated, true);
+    keeper.measure();
+    assert.equal(keeper.isOutdated, false);
+  });
+});
+
 describe('The check of a snapshot, while the log is still short,', () => {
   function yieldsToClients(logRate: number): boolean {
     const keeper = keeperOf({ logBytes: GiB / 8, logRate });
