@@ -8,7 +8,7 @@
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
 import { type Reply, withoutBulks, wrongArity } from '../../resp/internal.js';
-import { BeyondBudgetError, beyondBudget } from '../base/budget.js';
+import { BeyondBudgetError, beyondBudget, scriptBeyondBudget } from '../base/budget.js';
 import { type DecodedCommand, readKind } from '../base/command-codec.js';
 import { FatalMachineError } from '../base/errors.js';
 import { plainArguments } from '../base/lazy-arguments.js';
@@ -92,7 +92,7 @@ export class CommandRunner {
     if (isLone && command.isScript !== true) keyspace.budget.beginLone();
     const counter = keyspace.numbers.last;
     const { left } = keyspace.budget;
-    const { steps, bytes, cheapChanges, streamAccesses, trimmedBytes } = left;
+    const { steps, bytes, cheapChanges, streamAccesses, trimmedBytes, earnedSteps } = left;
     const paidBlocks = left.paidBlocks && new Set(left.paidBlocks);
     try {
       return this.#run(command, decoded, stamp, isLone);
@@ -100,8 +100,11 @@ export class CommandRunner {
       if (isLocalFailure(error)) throw error;
       keyspace.rollBack(counter);
       const refusal = refusalOf(error);
+      if (refusal === beyondBudget && command.runsScripts === true && keyspace.hasWorkBudget) {
+        return scriptBeyondBudget;
+      }
       if (refusal !== undefined) return refusal;
-      Object.assign(keyspace.budget.left, { steps, bytes, cheapChanges });
+      Object.assign(keyspace.budget.left, { steps, bytes, cheapChanges, earnedSteps });
       Object.assign(keyspace.budget.left, { streamAccesses, trimmedBytes, paidBlocks });
       return this.#runAgain(command, decoded, stamp, error);
     }

@@ -8,6 +8,7 @@ import { objectCommand } from '../generic-commands/object.js';
 import { scanCommands } from '../generic-commands/scan.js';
 import { serverCommands } from '../generic-commands/server.js';
 import { sortCommands } from '../generic-commands/sort.js';
+import { workBudgetCommands } from '../generic-commands/work-budget.js';
 import { type Command, CommandTable, type DataCommand } from '../keyspace/command-api/table.js';
 import { importCommands } from '../redis-interop/import/commands.js';
 import { scriptingCommands } from '../scripts/commands/index.js';
@@ -26,6 +27,7 @@ export const dataCommands: readonly DataCommand[] = [
   ...expiryCommands,
   ...scriptingCommands,
   ...serverCommands,
+  ...workBudgetCommands,
   ...importCommands(findCommand),
 ];
 

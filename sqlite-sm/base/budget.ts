@@ -21,8 +21,9 @@ import { applyVersionMax, type Features, featuresAt, type Prices, pricesAt } fro
 
 /**
  * The same on all replicas, so these are no options; only tests change them. A step is worth about
- * ten nanoseconds. `bytes`: what may be written or copied, and what one command may replace, which
- * is kept for the undo until it is complete. `cheapChanges`: see `Allowance`.
+ * ten nanoseconds, and the group's work budget multiplies the steps (group-state/work-budget.ts).
+ * `bytes`: what may be written or copied, and what one command may replace, which is kept for the
+ * undo until it is complete. `cheapChanges`: see `Allowance`.
  */
 export const recordLimits = {
   steps: 1_000_000_000,
@@ -34,6 +35,14 @@ export const recordLimits = {
  * answer much more than the data that exists, and its client has asked for a large answer.
  */
 export const loneCommandFactor = 4;
+
+/**
+ * Job queues empty a queue with one script. So a script earns these steps for each key that it
+ * deletes, up to a share of the record's own. That is enough for half a million jobs of BullMQ,
+ * while a script that loops for ever is ended as soon as without it.
+ */
+const stepsPerDeletedKey = 4000;
+const earnedShareMax = 1.5;
 
 /** How often the steps of the scripts in one entry are halved at most: see `beginScript`. */
 const halvingsMax = 10;
@@ -65,6 +74,8 @@ export interface Allowance {
   compiled: Map<string, object> | undefined;
   /** @internal See types/stream/disk-price.ts. */
   streamAccesses?: number;
+  /** @internal See `Budget.earn`. */
+  earnedSteps?: number;
   /** @internal */
   trimmedBytes?: number;
   /** @internal */
@@ -78,6 +89,10 @@ export const beyondBudget = errorReply(
   'ERR This takes more time or memory than a command, script or transaction may. It was undone',
 );
 
+/** Ends the errors of scripts that an administrator can let through. */
+export const workBudgetHint = 'HOLT SET-WORK-BUDGET can allow more time';
+export const scriptBeyondBudget = errorReply(`${beyondBudget.text}. ${workBudgetHint}`);
+
 const unlimited: Allowance = {
   steps: Number.POSITIVE_INFINITY,
   bytes: Number.POSITIVE_INFINITY,
@@ -85,6 +100,7 @@ const unlimited: Allowance = {
   cheapChanges: Number.POSITIVE_INFINITY,
   compiled: undefined,
   streamAccesses: 0,
+  earnedSteps: 0,
   trimmedBytes: 0,
   paidBlocks: undefined,
 };
@@ -96,6 +112,10 @@ export class Budget {
   left: Allowance = unlimited;
   /** Steps of a record, where it has fewer than `recordLimits` says. */
   stepsMax: number | undefined;
+  /** @internal The work budget of the group. */
+  factor = 1;
+  /** @internal The same, as it was when the running record began. */
+  recordFactor = 1;
   /** What the last record has cost. */
   lastSteps = 0;
   /** Scripts of the running entry that were aborted at a limit. Only writes count. */
@@ -123,12 +143,14 @@ export class Budget {
   /** A record follows. There is no limit between two records. */
   begin(bytes = recordLimits.bytes): void {
     const allowance = this.#ofRecord;
-    allowance.steps = this.stepsMax ?? recordLimits.steps;
+    this.recordFactor = this.factor;
+    allowance.steps = this.stepsMax ?? this.factor * recordLimits.steps;
     allowance.bytes = bytes;
     allowance.changeWeight = 0;
     allowance.cheapChanges = Number.POSITIVE_INFINITY;
     allowance.compiled = undefined;
     allowance.streamAccesses = 0;
+    allowance.earnedSteps = 0;
     allowance.trimmedBytes = 0;
     allowance.paidBlocks = undefined;
     this.left = allowance;
@@ -144,6 +166,18 @@ export class Budget {
     if (this.left !== unlimited) this.left.bytes *= loneCommandFactor;
   }
 
+  /** @internal A script has deleted so many keys. Returns the steps that the record gains. */
+  earn(keyCount: number): number {
+    const { left } = this;
+    if (left === unlimited) return 0;
+    const { earnedSteps = 0 } = left;
+    const earnedMax = earnedShareMax * this.recordFactor * recordLimits.steps;
+    const steps = Math.min(keyCount * stepsPerDeletedKey, earnedMax - earnedSteps);
+    left.earnedSteps = earnedSteps + steps;
+    left.steps += steps;
+    return steps;
+  }
+
   /**
    * A script is about to run. Each aborted script halves the steps of the later ones in its entry,
    * so a pipeline of a thousand endless loops costs about as much as three of them.
@@ -151,7 +185,7 @@ export class Budget {
   beginScript(): void {
     const { left, abortedScripts } = this;
     if (abortedScripts === 0 || left === unlimited) return;
-    const steps = recordLimits.steps / 2 ** Math.min(abortedScripts, halvingsMax);
+    const steps = (this.factor * recordLimits.steps) / 2 ** Math.min(abortedScripts, halvingsMax);
     left.steps = Math.min(left.steps, steps);
   }
 
@@ -171,7 +205,8 @@ export class Budget {
   }
 
   end(): void {
-    this.lastSteps = recordLimits.steps - this.left.steps;
+    const { steps, earnedSteps = 0 } = this.left;
+    this.lastSteps = this.recordFactor * recordLimits.steps + earnedSteps - steps;
     this.left = unlimited;
   }
 

@@ -206,6 +206,8 @@ export const featureVersions = {
   valkey92Payloads: 22,
   /** Approximate trimming removes fewer than 100 entries at a time if they are long. */
   streamNodeBytes: 22,
+  /** HOLT SET-WORK-BUDGET, and more steps for a script that deletes keys. */
+  workBudget: 22,
 } satisfies Record<string, number>;
 
 /**

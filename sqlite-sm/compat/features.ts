@@ -26,6 +26,7 @@ type Later =
   | 'shapesAndPayloads'
   | 'longDeclaredKeys'
   | 'streamNodeBytes'
+  | 'workBudget'
   | 'valkey92Payloads'
   | 'unicodeWords'
   | 'coldLists'

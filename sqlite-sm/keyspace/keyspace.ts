@@ -42,6 +42,7 @@ import { type FoundFunction, LibraryStore } from './group-state/library-store.js
 import { ProxySessions } from './group-state/proxy-sessions.js';
 import { ScriptStore } from './group-state/script-store.js';
 import { LockedSlotError, TwoPhaseState } from './group-state/two-phase-state.js';
+import { WorkBudget } from './group-state/work-budget.js';
 import type { KeyChange, KeyChanges } from './key-changes.js';
 import { KeyFinder, type KeyFinderOptions } from './key-finder.js';
 import { entryColumn, type KeyHead, type KeyLength, typeColumn } from './key-head.js';
@@ -123,6 +124,8 @@ export class Keyspace extends KeyFinder {
   /** @internal The state of open two-phase commits: locks and unacknowledged commits. */
   readonly twoPhase: TwoPhaseState;
   readonly importMode = new ImportMode(this.undo);
+  /** @internal */
+  readonly workBudget = new WorkBudget(this.undo, this.budget);
   readonly indexes = new IndexCatalog(this.undo);
   /** @internal */
   readonly feeds = new FeedCatalog(this.undo);
@@ -175,6 +178,11 @@ export class Keyspace extends KeyFinder {
 
   get features(): Features {
     return featuresAt(this.applyVersion);
+  }
+
+  /** @internal Whether the work budget applies here. Commands over several groups have less. */
+  get hasWorkBudget(): boolean {
+    return this.features.workBudget && this.declared === undefined;
   }
 
   /** How many databases there are for commands. */
@@ -233,6 +241,7 @@ export class Keyspace extends KeyFinder {
     this.ownedSlots.load(ownedSlots);
     this.slotMoves.load(slotMoves ?? '');
     this.importMode.load(stored.importMode ?? '');
+    this.workBudget.load(stored.workBudget ?? '');
     this.indexes.load(stored.indexes ?? '');
     this.feeds.load(stored.feeds ?? []);
     this.twoPhase.load(stored.rounds);

@@ -563,6 +563,7 @@ export class LiveState {
         ownedSlots: this.#keyspace.ownedSlots.ranges,
         slotMoves: this.#keyspace.slotMoves.text,
         importMode: this.#keyspace.importMode.text,
+        workBudget: this.#keyspace.workBudget.text,
         indexes: this.#keyspace.indexes.text,
         feeds: this.#keyspace.feeds.takeRows(),
         rounds: this.#keyspace.twoPhase.bytes,

@@ -56,7 +56,10 @@ export class ScriptBudget {
   /** A script over several groups blocks only the leader, so it gets fewer calls. */
   readonly #chargesCalls: boolean;
   readonly #keepFactor: number;
-  readonly #stepsMax: number;
+  #stepsMax: number;
+  /** The keys that the script has deleted, less those that it has created, and their maximum. */
+  #deletedCount = 0;
+  #deletedCountMax = 0;
   /** Lua steps left under the script's own limit, and in the heap, as of the last `settle`. */
   #ownSteps: number;
   #heapSteps: number;
@@ -73,6 +76,11 @@ export class ScriptBudget {
     this.#heapSteps = limits.steps;
     this.#record?.beginScript();
     this.settle();
+  }
+
+  /** The script's own limit, with the steps that it has earned. */
+  get stepsMax(): number {
+    return this.#stepsMax;
   }
 
   get stepsUsed(): number {
@@ -92,6 +100,20 @@ export class ScriptBudget {
     for (const { length } of args) {
       if (length > shortKeyBytes) this.#record?.spendFor('scriptArgumentByte', length);
     }
+  }
+
+  /**
+   * A call has deleted so many keys, or created them if the count is negative. A loop that creates
+   * and deletes the same key earns nothing. `settle` has to follow.
+   */
+  countDeleted(count: number): void {
+    this.#deletedCount += count;
+    const newCount = this.#deletedCount - this.#deletedCountMax;
+    if (newCount <= 0 || this.#record === undefined) return;
+    this.#deletedCountMax = this.#deletedCount;
+    const luaSteps = Math.floor(this.#record.earn(newCount) / scriptPrices.luaStep);
+    this.#stepsMax += luaSteps;
+    this.#ownSteps += luaSteps;
   }
 
   failCall(): void {

@@ -238,12 +238,14 @@ export class ScriptCalls {
     const { left } = keyspace.budget;
     const { bytes } = left;
     const { orders } = keyspace.keys;
-    const { expirySearches } = orders;
+    const { expirySearches, count: keyCount } = orders;
     const reply = keyspace.execute(command, this.#settled(command, args));
     keyspace.budget.change(
       scriptPrices.changesPerExpirySearch * (orders.expirySearches - expirySearches),
     );
     if (command.isWrite) keyspace.budget.scriptWrite();
+    if (command.isWrite && keyspace.hasWorkBudget)
+      this.#budget.countDeleted(keyCount - orders.count);
     // A read's copies are free when the script has the reply: the heap counts the memory that the
     // script keeps.
     if (!command.isWrite) left.bytes = bytes;

@@ -22,7 +22,7 @@ import {
   type Value,
 } from '../../lua/index.js';
 import { type ErrorReply, errorReply, type Reply } from '../../resp/internal.js';
-import { BeyondBudgetError } from '../base/budget.js';
+import { BeyondBudgetError, workBudgetHint } from '../base/budget.js';
 import { shortages } from '../base/command-codec.js';
 import { isTooLongForKey } from '../base/key-limit.js';
 import { luaPrices } from '../base/prices/scripts.js';
@@ -52,7 +52,7 @@ import { ScriptedCommands } from './server-facts.js';
 /**
  * Every replica must end a script at the same point, so these are no options. They are for scripts
  * that would never end: a script may take seconds. It also draws on the budget of its record
- * (script-budget.ts).
+ * (script-budget.ts), and its steps grow with that budget.
  */
 export const scriptLimits = {
   steps: 50_000_000,
@@ -300,7 +300,12 @@ export class ScriptRunner {
       if (isAborted && !isRead && keyspace.features.recordBudget) {
         keyspace.budget.abortedScripts += 1;
       }
-      const reply = replyOf(error, name, limits);
+      const reply = replyOf(
+        error,
+        name,
+        { ...limits, steps: budget.stepsMax },
+        keyspace.hasWorkBudget,
+      );
       // The record's budget, or a mistake of ours: the caller undoes the command.
       if (reply === undefined) throw error;
       budget.settle();
@@ -323,8 +328,10 @@ function paysFullCost({ features, declared }: Keyspace): boolean {
 
 function limitsOf(keyspace: Keyspace): HeapLimits {
   if (keyspace.declared !== undefined) return { ...scriptLimits, steps: crossGroupStepsMax };
-  if (paysFullCost(keyspace))
-    return { ...scriptLimits, largeTableNodeSteps: luaPrices.largeTableNode };
+  if (paysFullCost(keyspace)) {
+    const steps = keyspace.budget.recordFactor * scriptLimits.steps;
+    return { ...scriptLimits, steps, largeTableNodeSteps: luaPrices.largeTableNode };
+  }
   return keyspace.features.correctedLua ? scriptLimits : releasedLimits;
 }
 
@@ -371,12 +378,13 @@ function replyOf(
   error: unknown,
   programName: string,
   { steps, bytes }: HeapLimits,
+  hasWorkBudget: boolean,
 ): ErrorReply | undefined {
   if (error instanceof BudgetError) {
     const limit = error.resource === 'steps' ? `${steps} steps` : `${bytes} bytes of memory`;
-    return errorReply(
-      `ERR The script needs more than ${limit}. It was undone script: ${programName}.`,
-    );
+    const text = `ERR The script needs more than ${limit}. It was undone script: ${programName}.`;
+    const canBeRaised = hasWorkBudget && error.resource === 'steps';
+    return errorReply(canBeRaised ? `${text} ${workBudgetHint}` : text);
   }
   if (!(error instanceof LuaError)) return undefined;
   const { place } = error;

@@ -11,6 +11,7 @@
 //   rounds       open two-phase commits (keyspace/group-state/two-phase-state.ts);
 //                `rounds_overflow` continues its row (storage/disk/two-phase-table.ts)
 //   import       how far a running import has come (keyspace/group-state/import-mode.ts)
+//   work_budget  what HOLT SET-WORK-BUDGET has set (keyspace/group-state/work-budget.ts)
 //   left_out     records of the log that were not executed, from the first one on (left-out.ts)
 //   doors        sessions of the proxies that send to the group, with the replies that are kept for
 //                them (proxy-sessions.ts)
@@ -121,6 +122,12 @@ export const slotMovesTable = `CREATE TABLE IF NOT EXISTS slot_moves (
 export const importTable = `CREATE TABLE IF NOT EXISTS import ( -- holt import --follow
   id INTEGER PRIMARY KEY CHECK (id = 1), -- there is one row
   state TEXT NOT NULL -- JSON: its owner and position; empty when it has ended
+)`;
+
+/** Made when the budget is first raised. */
+export const workBudgetTable = `CREATE TABLE IF NOT EXISTS work_budget ( -- HOLT SET-WORK-BUDGET
+  id INTEGER PRIMARY KEY CHECK (id = 1), -- there is one row
+  factor TEXT NOT NULL -- how many times the usual work a command may do; empty means 1
 )`;
 
 /** Created with the first index. */

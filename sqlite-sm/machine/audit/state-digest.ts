@@ -42,6 +42,8 @@ export function stateDigest(keyspace: Keyspace, stamp: number): string {
   if (slotMoves !== '') addRow(hash, [Buffer.from(slotMoves)]);
   const { text: importMode } = keyspace.importMode;
   if (importMode !== '') addRow(hash, [Buffer.from(importMode)]);
+  const { text: workBudget } = keyspace.workBudget;
+  if (workBudget !== '') addRow(hash, [Buffer.from(workBudget)]);
   const { text: indexes } = keyspace.indexes;
   if (indexes !== '') addRow(hash, [Buffer.from(indexes)]);
   for (const feed of keyspace.feeds.all) {

@@ -45,6 +45,8 @@ export interface StateHead {
   readonly slotMoves?: string;
   /** `ImportMode.text`. Left out, or empty: there is no import. */
   readonly importMode?: string;
+  /** @internal `WorkBudget.text`. */
+  readonly workBudget?: string;
   /** `IndexCatalog.text`. */
   readonly indexes?: string;
   /** @internal */

@@ -1,6 +1,7 @@
 // The contents of live.db besides keys: the row of `meta`, and the tables `databases`,
-// `owned_slots`, `slot_moves`, `rounds`, `import`, `indexes`, `feeds`, `left_out`, `doors`,
-// `scripts` and `libraries`. All of it is read at a start, and each write-back has its changes.
+// `owned_slots`, `slot_moves`, `rounds`, `import`, `work_budget`, `indexes`, `feeds`, `left_out`,
+// `doors`, `scripts` and `libraries`. All of it is read at a start, and each write-back has its
+// changes.
 
 import type { RecordPlace } from '../../base/command-codec.js';
 import { databaseCount } from '../../base/command-codec.js';
@@ -14,6 +15,7 @@ import {
   leftOutTable,
   readMeta,
   slotMovesTable,
+  workBudgetTable,
 } from '../schema.js';
 import type { SessionRow, StateHead, StoredState, WriteBackHead } from './disk.js';
 import { readFeeds, saveFeeds } from './feed-tables.js';
@@ -22,7 +24,12 @@ import { readScripts, saveScripts } from './script-table.js';
 import { loadTwoPhaseState, saveTwoPhaseState } from './two-phase-table.js';
 
 /** The definitions of the tables whose only row is a text. */
-const textTables = { slot_moves: slotMovesTable, import: importTable, indexes: indexesTable };
+const textTables = {
+  slot_moves: slotMovesTable,
+  import: importTable,
+  work_budget: workBudgetTable,
+  indexes: indexesTable,
+};
 type TextTable = keyof typeof textTables;
 
 export class StateTables {
@@ -42,8 +49,8 @@ export class StateTables {
     this.#statements = prepareStatements(database);
     this.#spaces = found.spaces;
     this.#ownedSlots = found.ownedSlots;
-    const { slotMoves = '', importMode = '', indexes = '' } = found;
-    this.#texts = { slot_moves: slotMoves, import: importMode, indexes };
+    const { slotMoves = '', importMode = '', workBudget = '', indexes = '' } = found;
+    this.#texts = { slot_moves: slotMoves, import: importMode, work_budget: workBudget, indexes };
     this.#hasFeeds = found.feeds !== undefined;
     this.#hasTwoPhaseState = found.rounds !== undefined;
     this.#leftOutCount = found.leftOut?.length ?? 0;
@@ -63,6 +70,7 @@ export class StateTables {
     // Slots move only when all members of the group know this table.
     this.#saveText('slot_moves', head.slotMoves ?? '');
     this.#saveText('import', head.importMode ?? '');
+    this.#saveText('work_budget', head.workBudget ?? '');
     this.#saveText('indexes', head.indexes ?? '');
     this.#saveFeeds(head);
     this.#saveTwoPhaseState(head.rounds ?? new Uint8Array(), head.applyVersion);
@@ -134,6 +142,7 @@ export function readState(database: Database): StoredState {
     ...readSlots(database),
     ...readTwoPhaseState(database),
     ...readImport(database),
+    ...readWorkBudget(database),
     ...readIndexes(database),
     ...(feeds.length > 0 && { feeds }),
     ...readLeftOut(database),
@@ -174,6 +183,12 @@ function readLeftOut(database: Database): Pick<StateHead, 'leftOut'> {
 function readImport(database: Database): Pick<StateHead, 'importMode'> {
   if (!hasTable(database, 'import')) return {};
   return { importMode: database.prepareColumn<string>('SELECT state FROM import').get() ?? '' };
+}
+
+function readWorkBudget(database: Database): Pick<StateHead, 'workBudget'> {
+  if (!hasTable(database, 'work_budget')) return {};
+  const factor = database.prepareColumn<string>('SELECT factor FROM work_budget').get();
+  return { workBudget: factor ?? '' };
 }
 
 export function readIndexes(database: Database): Pick<StateHead, 'indexes'> {

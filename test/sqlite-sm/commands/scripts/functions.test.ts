@@ -82,7 +82,7 @@ describe('FUNCTION and FCALL', () => {
     const refusal = load('#!lua name=lib\nwhile true do end');
     assert.match(String(refusal), new RegExp(`needs more than ${libraryLimits.steps} steps$`));
     load(`#!lua name=lib\nredis.register_function('f', function() while true do end end)`);
-    const ended = `The script needs more than ${scriptLimits.steps} steps. It was undone script: f.`;
+    const ended = `The script needs more than ${scriptLimits.steps} steps. It was undone script: f. HOLT SET-WORK-BUDGET can allow more time`;
     assert.equal(run('FCALL', 'f', '0'), `-ERR ${ended}`);
   });
 
