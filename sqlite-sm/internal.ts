@@ -9,6 +9,7 @@ export { isRefusedOnCopies } from './apply/sharding-risks/commands.js';
 export type { ShardingReason, ShardingRisk } from './apply/sharding-risks/risk.js';
 export { ChurnMap } from './base/churn-map.js';
 export { type ColdData, ColdMiss, coldByteLength, coldReadCount } from './base/cold-data.js';
+export { conditionKinds, hasValueAsCondition, type KeyCondition } from './base/command-codec.js';
 export { keyBytesMax, keyTooLong } from './base/key-limit.js';
 export { plainArguments } from './base/lazy-arguments.js';
 export { NameMap, NameSet } from './base/name-collections.js';
@@ -40,7 +41,9 @@ export { formatSlotCursor, parseSlotCursor } from './generic-commands/moving-slo
 export * from './index.js';
 export type { AppliedBulkChange, BulkChange } from './keyspace/bulk-change.js';
 export { usablePrefixes } from './keyspace/command-api/permissions.js';
+export { ReplyCaps } from './keyspace/command-api/reply-caps.js';
 export { parseSignedCursor } from './keyspace/command-api/scan-options.js';
+export { unknownKeys } from './keyspace/command-api/table.js';
 export type { Feed, FeedDefinition } from './keyspace/group-state/feed-catalog.js';
 export {
   applyVersionOfItems,

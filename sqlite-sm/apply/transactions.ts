@@ -1,10 +1,16 @@
-// Runs the commands of a transaction, unless a watched key has changed.
+// Runs the commands of a transaction, unless a watched key has changed or a condition fails.
 
 import { Buffer } from 'node:buffer';
-import { nullArrayReply, packedReplyLength, type Reply } from '../../resp/internal.js';
+import {
+  type ErrorReply,
+  nullArrayReply,
+  packedReplyLength,
+  type Reply,
+} from '../../resp/internal.js';
 import { beyondBudget } from '../base/budget.js';
 import { type DecodedTransaction, readKind, writeKind } from '../base/command-codec.js';
 import { keptReplyBytesMax } from '../keyspace/group-state/proxy-sessions.js';
+import { meetsCondition } from '../keyspace/key-conditions.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 import { type CommandRunner, withPlainArguments } from './command-runner.js';
 import { expireDueCommand } from './internal-commands/expire-due.js';
@@ -35,7 +41,8 @@ export function* transact(
   isOnlyKept = false,
 ): Steps {
   for (const watched of transaction.watched) {
-    if (!isUnchanged(runner, keyspace, watched, stamp)) return nullArrayReply;
+    const verdict = isAsExpected(runner, keyspace, watched, stamp);
+    if (verdict !== true) return verdict === false ? nullArrayReply : verdict;
   }
   const { budget } = keyspace;
   const allowances = new TransactionAllowances(keyspace, transaction.commands);
@@ -69,13 +76,14 @@ export function* transact(
   return replies;
 }
 
-function isUnchanged(
+function isAsExpected(
   runner: CommandRunner,
   keyspace: Keyspace,
-  { db, name, version }: DecodedTransaction['watched'][number],
+  { db, name, version, condition }: DecodedTransaction['watched'][number],
   stamp: number,
-): boolean {
+): boolean | ErrorReply {
   keyspace.enter(db, stamp, stamp);
+  if (condition !== undefined) return meetsCondition(keyspace, name, condition);
   if (keyspace.readVersion(name) !== version) return false;
   if (!keyspace.hasDueElements(name)) return true;
   // When they are deleted, the key has another version, and the next try may succeed.

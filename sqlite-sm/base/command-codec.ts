@@ -33,7 +33,8 @@
 //   └────────┴──────┴──────┴──────┴──────┴──────────┴──────┴──────────────┴─┴──────────┘
 //
 // A watched key is its version (u64), its database (u8), and the length (u32) and bytes of its
-// name.
+// name. A condition of EXEC has the same form, with its kind in the upper three bits of the
+// database. The value to compare follows its name, and its length takes the place of the version.
 //
 // The records that a proxy sends for its clients are numbered, so that each takes effect at most
 // once (proxy-sessions.ts): a head, followed by one record of the kinds above.
@@ -102,6 +103,20 @@ export const sharedPermissionsBytes = 8;
 /** With more arguments than one command may have, a transaction makes their views on access. */
 const eagerArgumentsMax = 1024 * 1024;
 
+/** A record has the position in this list, from 1 on. */
+export const conditionKinds = ['nx', 'xx', 'ifeq', 'ifne'] as const;
+
+/** What EXEC asks of a key. */
+export interface KeyCondition {
+  readonly kind: (typeof conditionKinds)[number];
+  /** Empty unless `hasValueAsCondition`. */
+  readonly value: Uint8Array;
+}
+
+export function hasValueAsCondition(kind: KeyCondition['kind']): boolean {
+  return kind === 'ifeq' || kind === 'ifne';
+}
+
 /** A key as a client saw it. */
 export interface WatchedVersion {
   /** 0 to `databaseCount - 1`. */
@@ -109,6 +124,8 @@ export interface WatchedVersion {
   readonly name: Uint8Array;
   /** As `SqliteStateMachine.readVersions` returns it; 0 when there was no such key. */
   readonly version: number;
+  /** @internal With one, the version does not count. */
+  readonly condition?: KeyCondition | undefined;
 }
 
 /** What scripts may do. */
@@ -246,7 +263,9 @@ export function transactionByteLength(
   commandBytes: number,
 ): number {
   let length = transactionHeadBytes + commandBytes;
-  for (const { name } of watched) length += watchedByteLength(name);
+  for (const { name, condition } of watched) {
+    length += watchedByteLength(name) + (condition?.value.length ?? 0);
+  }
   return length;
 }
 
@@ -267,13 +286,17 @@ export function encodeTransaction(
   commands: Uint8Array,
 ): number {
   let position = offset + transactionHeadBytes;
-  for (const { db, name, version } of watched) {
+  for (const { db, name, version, condition } of watched) {
     assert(db >= 0 && db < databaseCount, 'Database number out of range');
-    position = target.writeBigUInt64LE(BigInt(version), position);
-    position = target.writeUInt8(db, position);
+    const kindCode = condition === undefined ? 0 : 1 + conditionKinds.indexOf(condition.kind);
+    position = target.writeBigUInt64LE(BigInt(condition?.value.length ?? version), position);
+    position = target.writeUInt8(kindCode * databaseCount + db, position);
     position = putUint32(target, position, name.length);
     target.set(name, position);
     position += name.length;
+    if (condition === undefined) continue;
+    target.set(condition.value, position);
+    position += condition.value.length;
   }
   target.set(commands, position);
   position += commands.length;
@@ -434,12 +457,22 @@ function decodeTransaction(payload: Buffer, offset: number): DecodedTransaction 
     const start = position + watchedHeadBytes;
     if (start > end) throw malformed(offset, `watched key ${at} starts behind its end`);
     const version = Number(payload.readBigUInt64LE(position));
-    const db = payload[position + 8] as number;
+    const dbAndKind = payload[position + 8] as number;
     position = start + payload.readUInt32LE(position + 9);
     if (position > end) throw malformed(offset, `watched key ${at} ends behind its end`);
     if (!Number.isSafeInteger(version)) throw malformed(offset, `a version is ${version}`);
-    if (db >= databaseCount) throw malformed(offset, `a watched key's database number is ${db}`);
-    return { db, name: payload.subarray(start, position), version };
+    const db = dbAndKind % databaseCount;
+    const name = payload.subarray(start, position);
+    if (dbAndKind < databaseCount) return { db, name, version };
+    const kind = conditionKinds[Math.floor(dbAndKind / databaseCount) - 1];
+    if (kind === undefined) {
+      throw malformed(offset, `a watched key's database number is ${dbAndKind}`);
+    }
+    const valueStart = position;
+    position += version;
+    if (position > end) throw malformed(offset, `condition ${at} ends behind its end`);
+    const value = payload.subarray(valueStart, position);
+    return { db, name, version: 0, condition: { kind, value } };
   });
   // Cut at its end, so that no command can reach beyond it. A transaction in it is not decoded.
   const commands = decodeCommands(payload.subarray(0, end), position, commandCount);

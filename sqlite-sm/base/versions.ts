@@ -208,6 +208,12 @@ export const featureVersions = {
   streamNodeBytes: 22,
   /** HOLT SET-WORK-BUDGET, and more steps for a script that deletes keys. */
   workBudget: 22,
+  /** Transactions have conditions, as in `EXEC IFEQ key value`. */
+  execConditions: 22,
+  /** MAXCOUNT and MAXSIZE of XREAD and XREADGROUP. */
+  streamReplyCaps: 22,
+  /** LMPOP and BLMPOP pay for the object of each element that they return. */
+  chargedPoppedElements: 22,
 } satisfies Record<string, number>;
 
 /**

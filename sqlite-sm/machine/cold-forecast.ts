@@ -5,7 +5,7 @@
 // loaded. The check for a refusal may read the beginning of a search in a long cold list.
 
 import assert from 'node:assert/strict';
-import type { Buffer } from 'node:buffer';
+import { Buffer } from 'node:buffer';
 import type { ErrorReply } from '../../resp/internal.js';
 import { type ColdData, ColdSet } from '../base/cold-data.js';
 import { decodeRecord, numberedKind, transactionKind } from '../base/command-codec.js';
@@ -97,8 +97,10 @@ export class ColdForecast {
       const decoded = decodeRecord(records, offset);
       offset = decoded.end;
       const record = decoded.kind === numberedKind ? decoded.record : decoded;
-      for (const { db, name } of record.kind === transactionKind ? record.watched : []) {
+      for (const { db, name, condition } of record.kind === transactionKind ? record.watched : []) {
         found.addAll(coldKeysNamed(this.#keyspace().databases.all[db]!, [name]));
+        if (condition?.value.length)
+          this.#addCommand(found, db, [Buffer.from('get'), name], stampMs);
       }
       for (const { db, args } of record.kind === transactionKind ? record.commands : [record]) {
         this.#addCommand(found, db, args, stampMs);

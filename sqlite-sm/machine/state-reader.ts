@@ -31,6 +31,7 @@ import {
   versionOfCommand,
 } from '../keyspace/command-api/table.js';
 import { LockedSlotError, lockedSlot } from '../keyspace/group-state/two-phase-state.js';
+import { meetsCondition } from '../keyspace/key-conditions.js';
 import { BeyondMemoryError } from '../storage/cold-reader.js';
 import { isFatal, isLocalFailure } from '../storage/error-kinds.js';
 import { refusalOfColdCommand, refusalOfColdTransaction } from './cold-limit.js';
@@ -236,11 +237,15 @@ export class StateReader {
     const { commands } = this.#options;
     const refusal = refusalOfColdTransaction(this.#state.keyspace, commands, transaction.commands);
     if (refusal !== undefined) return refusal;
-    for (const { db, name, version } of transaction.watched) {
+    for (const { db, name, version, condition } of transaction.watched) {
       const versions = this.readVersions(db, [name], nowMs);
       if (versions === needsNewerStamp) return needsNewerStamp;
-      if (versions[0] !== version || this.#state.keyspace.hasDueElements(name))
-        return nullArrayReply;
+      const { keyspace } = this.#state;
+      const verdict =
+        condition === undefined
+          ? versions[0] === version && !keyspace.hasDueElements(name)
+          : meetsCondition(keyspace, name, condition);
+      if (verdict !== true) return verdict === false ? nullArrayReply : verdict;
     }
     // Before the first command, whose misses a repetition would report again.
     for (const { db, args } of transaction.commands) {

@@ -35,7 +35,7 @@ import { movesData } from '../keyspace/command-api/used-keys.js';
 import { importRefusal } from '../keyspace/group-state/import-mode.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 import type { ScriptBudget } from '../script-compiler/script-budget.js';
-import { hideClaim } from '../types/stream/commands/reading.js';
+import { hideNewOptions } from '../types/stream/commands/reading.js';
 import { canGrowString, chargeCall, stepsOfGrowth, stepsOfStringCopy } from './call-prices.js';
 import { type OwnCommand, ownCommands } from './own-commands.js';
 import { refusalOfPartialView } from './partial-views.js';
@@ -146,7 +146,7 @@ export class ScriptCalls {
 
   /** `given` has at least a name. */
   call(given: readonly Buffer[]): Reply {
-    const args = hideClaim(this.keyspace.applyVersion, given);
+    const args = hideNewOptions(this.keyspace.applyVersion, given);
     this.keyspace.budget.noteWork(callWork);
     this.#budget.passArguments(args);
     this.#budget.beginCall();
@@ -182,7 +182,7 @@ export class ScriptCalls {
 
   /** `redis.acl_check_cmd`. */
   mayCall(given: readonly Buffer[]): boolean | 'unknown' | 'wrongArity' {
-    const args = hideClaim(this.keyspace.applyVersion, given);
+    const args = hideNewOptions(this.keyspace.applyVersion, given);
     this.#heap.spend(luaPrices.aclCheck);
     this.#budget.passArguments(args);
     const name = (args[0] as Buffer).toString('latin1').toLowerCase();

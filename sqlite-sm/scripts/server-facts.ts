@@ -16,7 +16,7 @@ import {
 } from '../keyspace/command-api/introspection.js';
 import { arityFits, type CommandTable } from '../keyspace/command-api/table.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
-import { hideClaim } from '../types/stream/commands/reading.js';
+import { hideNewOptions } from '../types/stream/commands/reading.js';
 import { withOlderDocs, withOlderKeyFlags } from './older-docs.js';
 import { partial, seesPartOfDatabase } from './partial-views.js';
 
@@ -127,7 +127,7 @@ export class ScriptedCommands {
     if (question === undefined || !arityFits(question, args.length)) return undefined;
     return question.answer(
       known,
-      hideClaim(applyVersion, args, word.startsWith('getkeys') ? 2 : 0),
+      hideNewOptions(applyVersion, args, word.startsWith('getkeys') ? 2 : 0),
     );
   }
 

@@ -261,7 +261,7 @@ export class Dispatcher {
     if (session.transaction !== undefined && isQueuedInMulti(command.name)) {
       return this.#transactions.queueServer(connection, session.transaction, command, args);
     }
-    if (command.name === 'exec') return this.#transactions.exec(connection, command);
+    if (command.name === 'exec') return this.#transactions.exec(connection, command, args);
     if (command.name === 'watch') return this.#transactions.watch(connection, command, args);
     if (command.search !== undefined || isFeedCommand(command.name, args))
       return this.#searches.run(connection, command, args);

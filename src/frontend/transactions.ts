@@ -45,10 +45,11 @@ import { findServerCommand } from './commands/index.js';
 import type { ServerCommand } from './commands/table.js';
 import { readNamesOf } from './connection/client-tracking.js';
 import type { Connection } from './connection/connection.js';
-import { unfinished } from './connection/steps.js';
+import { type Unfinished, unfinished } from './connection/steps.js';
 import type { Transaction } from './connection/transaction.js';
 import type { WatchedKeys } from './connection/watched-keys.js';
 import type { DispatchParts } from './dispatch-parts.js';
+import { checkedConditions, parseConditions } from './exec-conditions.js';
 import type { Outcomes } from './outcomes.js';
 import { lacksOwnWrites, refusalOfScripts } from './routing-policy.js';
 import type { SearchSteps } from './search-steps.js';
@@ -204,7 +205,7 @@ export class Transactions {
     return true;
   }
 
-  exec(connection: Connection, command: ServerCommand): boolean {
+  exec(connection: Connection, command: ServerCommand, args: readonly Buffer[]): boolean {
     const { session } = connection;
     const { transaction, watched } = session;
     if (transaction === undefined) return this.#outcomes.refuse(connection, execWithoutMulti);
@@ -214,6 +215,12 @@ export class Transactions {
     // The versions are only known when the WATCH under way is done. A write also waits for earlier
     // reads.
     if (connection.hasPendingRead) return this.#outcomes.hold(connection, 'order');
+    // An EXEC that was held comes here again.
+    if (args.length > 1 && !watched.hasConditions) {
+      const refusal = this.#addConditions(connection, transaction, args);
+      if (refusal === unfinished) return this.#outcomes.hold(connection, 'order');
+      if (refusal !== undefined) return this.abort(connection, refusal);
+    }
     // Only now: a slot may have moved since its command was queued. The former owner would send the
     // transaction back, and later commands of the client would overtake it at the new owner.
     const ofGroups = transaction.needsAllGroups ? (this.#router.slotsOfGroups ?? []) : [];
@@ -293,6 +300,26 @@ export class Transactions {
     });
     this.#endExec(connection, transaction);
     return true;
+  }
+
+  /** Returns why they are refused. */
+  #addConditions(
+    connection: Connection,
+    transaction: Transaction,
+    args: readonly Buffer[],
+  ): ErrorReply | Unfinished | undefined {
+    const { database, watched } = connection.session;
+    const conditions = parseConditions(database, args);
+    if (!Array.isArray(conditions)) return conditions;
+    if (transaction.searches.length > 0) return conditionsWithSearch;
+    // The user's permissions are checked for the database that the queued commands have selected.
+    if (transaction.database !== database) return conditionsWithSelect;
+    const refusal = this.#parts.access.check(connection, checkedConditions, args);
+    if (refusal !== undefined) return refusal;
+    watched.addConditions(conditions);
+    if (!this.#hasSpace(connection, 0)) return transactionTooLong;
+    transaction.applyVersion = Math.max(transaction.applyVersion, featureVersions.execConditions);
+    return undefined;
   }
 
   /** As `DispatchedScripts.share`, for each command. */
@@ -448,6 +475,8 @@ export class Transactions {
 }
 
 const execWithoutMulti = errorReply('ERR EXEC without MULTI');
+const conditionsWithSearch = errorReply('ERR EXEC cannot have conditions together with a search');
+const conditionsWithSelect = errorReply('ERR EXEC cannot have conditions after a queued SELECT');
 const watchInMulti = errorReply('ERR WATCH inside MULTI is not allowed');
 const abortReply = errorReply('EXECABORT Transaction discarded because of previous errors.');
 const transactionTooLong = errorReply(

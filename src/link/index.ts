@@ -111,6 +111,7 @@ export {
   unknownReply,
   versionOf,
   versionOfCalls,
+  versionOfTransaction,
 } from './records.js';
 export { SentCommand } from './sent-command.js';
 export { isSimple, type SimpleCommand, simpleCommandOf } from './simple-commands.js';

@@ -15,6 +15,7 @@ import {
   commandSlots,
   findCommand,
   findSlotMoveCommand,
+  type KeyCondition,
   type Refusal,
   type SlicedRead,
   slotOf,
@@ -76,10 +77,13 @@ export class WatchedKey implements WatchedVersion {
   readonly name: Buffer;
   /** -1 until it has been read. */
   version = -1;
+  /** For a condition of EXEC, whose version is never read. */
+  readonly condition: KeyCondition | undefined;
 
-  constructor(db: number, name: Uint8Array) {
+  constructor(db: number, name: Uint8Array, condition?: KeyCondition) {
     this.db = db;
     this.name = Buffer.from(name);
+    this.condition = condition;
   }
 }
 

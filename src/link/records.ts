@@ -44,12 +44,23 @@ const releasedRecordBytesMax = releasedPayloadBytesMax - numberedByteLength(0);
  * and takes a record of `byteLength`.
  */
 export function versionOf(record: DecodedCommand | DecodedTransaction, byteLength: number): number {
-  const commands = record.kind === transactionKind ? record.commands : [record];
+  const ofCalls =
+    record.kind === transactionKind ? versionOfTransaction(record) : versionOfCalls([record]);
   const ofLength = byteLength > releasedRecordBytesMax ? featureVersions.longRecords : 1;
-  const version = Math.max(ofLength, versionOfCalls(commands));
+  const version = Math.max(ofLength, ofCalls);
   return record.permissions === undefined
     ? version
     : Math.max(version, featureVersions.scriptUsers);
+}
+
+/** An earlier release would take a condition for a malformed record. */
+export function versionOfTransaction(transaction: {
+  readonly commands: Parameters<typeof versionOfCalls>[0];
+  readonly watched: DecodedTransaction['watched'];
+}): number {
+  const hasConditions = transaction.watched.some(({ condition }) => condition !== undefined);
+  const ofConditions = hasConditions ? featureVersions.execConditions : 1;
+  return Math.max(ofConditions, versionOfCalls(transaction.commands));
 }
 
 export function versionOfCalls(

@@ -150,8 +150,30 @@ describe('The transaction codec', () => {
     assertMalformed(withU32(4, 0x030003), /its shortage is 3/);
     assertMalformed(withU32(20, 0x7fffffff), /a version is/);
     const badDatabase = Buffer.from(good);
-    badDatabase[24] = 32;
-    assertMalformed(badDatabase, /database number is 32/);
+    // The numbers from 32 to 159 mark the conditions of EXEC.
+    badDatabase[24] = 160;
+    assertMalformed(badDatabase, /database number is 160/);
+    badDatabase[24] = 96;
+    assertMalformed(badDatabase, /condition 0 ends behind its end/);
+  });
+
+  it('has conditions among the watched keys, in any database', () => {
+    const conditionOf = (db: number, kind: 'nx' | 'xx' | 'ifeq' | 'ifne', value: string) => ({
+      ...watchedKey,
+      db,
+      version: 0,
+      condition: { kind, value: Buffer.from(value) },
+    });
+    const watched = [
+      conditionOf(31, 'ifne', 'other'),
+      watchedKey,
+      conditionOf(0, 'nx', ''),
+      conditionOf(7, 'xx', ''),
+      conditionOf(0, 'ifeq', ''),
+    ];
+    const decoded = decodeRecord(encodeTransactionRecord([get, set], watched), 0);
+    assert('watched' in decoded);
+    assert.deepEqual([decoded.watched, decoded.commands.length], [watched, 2]);
   });
 
   it('does not let a command inside reach beyond the transaction', () => {

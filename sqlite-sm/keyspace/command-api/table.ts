@@ -17,6 +17,7 @@ import type { Keyspace } from '../keyspace.js';
 import type { Argument } from './argument-docs.js';
 import { isWord } from './arguments.js';
 import type { KeyEvents } from './event-rules.js';
+import type { Caps } from './reply-caps.js';
 import type { Run } from './runs.js';
 
 export type CommandFlag =
@@ -197,6 +198,8 @@ export interface DataCommand {
    * Undefined: with these arguments it does not wait.
    */
   readonly awaits?: (args: readonly Buffer[]) => Awaited | ErrorReply | undefined;
+  /** @internal The limits that these arguments set for the entries of all keys together. */
+  readonly replyCaps?: (args: readonly Buffer[]) => Caps | undefined;
   /** For a write that extends a string: its new length, when it has `length` bytes now. */
   readonly lengthAfter?: (args: readonly Buffer[], length: number) => number;
   /** The reply of `run`, if it does not depend on the state. Then no replica needs to be asked. */
@@ -572,6 +575,7 @@ function blankCommand(): Record<keyof Command, undefined> {
     keyEvents: undefined,
     replyAtCommit: undefined,
     awaits: undefined,
+    replyCaps: undefined,
     lengthAfter: undefined,
     constantReply: undefined,
     isLogged: undefined,

@@ -21,6 +21,7 @@ import { idOfKey } from '../../base/named-key.js';
 import { RowTooLongError, rowTooLong } from '../../base/row-limit.js';
 import { arityFits, type Command, type CommandTable } from '../../keyspace/command-api/table.js';
 import type { SlotLock } from '../../keyspace/group-state/two-phase-state.js';
+import { meetsCondition } from '../../keyspace/key-conditions.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { isLocalFailure } from '../../storage/error-kinds.js';
 import { definitionOf } from '../../types/registry.js';
@@ -160,10 +161,14 @@ class RunningDryRun {
   try(part: Buffer, isFetched: boolean): PartOutcome {
     const { keyspace } = this.#options;
     const { watched, commands } = decodePart(part);
-    for (const { db, name, version } of watched) {
+    for (const { db, name, version, condition } of watched) {
       this.#enter(db);
-      const isSame = keyspace.readVersion(name) === version && !keyspace.hasDueElements(name);
-      if (!isSame) return { kind: 'changed' };
+      const verdict =
+        condition === undefined
+          ? keyspace.readVersion(name) === version && !keyspace.hasDueElements(name)
+          : meetsCondition(keyspace, name, condition);
+      if (verdict === false) return { kind: 'changed' };
+      if (verdict !== true) return { kind: 'refused', reply: verdict };
     }
     for (const { db, args } of keyspace.feeds.all.length > 0 ? commands : []) {
       const command = this.#options.commands.find(args[0]!)!;

@@ -53,10 +53,22 @@ export const transactionCommands = [
   {
     ...usual,
     name: 'exec',
-    arity: 1,
+    arity: -1,
+    arguments: [
+      arg.oneOf(
+        'condition',
+        [
+          arg.block('ifeq', [arg.string('key'), arg.string('value')], { token: 'IFEQ' }),
+          arg.block('ifne', [arg.string('key'), arg.string('value')], { token: 'IFNE' }),
+          arg.string('missing-key', { token: 'NX' }),
+          arg.string('existing-key', { token: 'XX' }),
+        ],
+        arg.optionalMultiple,
+      ),
+    ],
     flags: ['noscript', 'loading', 'stale', 'skip_slowlog'],
     since: '1.2.0',
-    summary: 'Run the commands of a transaction.',
+    summary: 'Run the commands of a transaction, if the given conditions hold.',
     complexity: 'That of the commands',
     run: byDispatcher,
   },

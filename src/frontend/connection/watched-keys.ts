@@ -3,18 +3,26 @@
 // A key counts as watched as soon as its WATCH is accepted, although its version is read a little
 // later: an UNWATCH in between must take effect. Versions are compared where the transaction is
 // applied (`sqlite-sm/state-machine.ts`); changes of the keys are not tracked here.
+//
+// The conditions of EXEC join these keys, because they are checked in the same places.
 
+import assert from 'node:assert/strict';
 import { NameMap, slotOf, watchedByteLength } from '../../../sqlite-sm/internal.js';
 import { WatchedKey } from '../../link/index.js';
 
 export class WatchedKeys {
   /** By database and name. */
   readonly #keys = new NameMap<WatchedKey>();
+  #conditions: readonly WatchedKey[] = [];
   #byteLength = 0;
   readonly #slots = new Set<number>();
 
   get count(): number {
-    return this.#keys.size;
+    return this.#keys.size + this.#conditions.length;
+  }
+
+  get hasConditions(): boolean {
+    return this.#conditions.length > 0;
   }
 
   /** Their size in a transaction. */
@@ -28,7 +36,17 @@ export class WatchedKeys {
   }
 
   list(): WatchedKey[] {
-    return [...this.#keys.values()];
+    return [...this.#keys.values(), ...this.#conditions];
+  }
+
+  /** They last until the transaction ends, which it does with the EXEC that has them. */
+  addConditions(conditions: readonly WatchedKey[]): void {
+    assert(!this.hasConditions, 'A transaction has one EXEC');
+    this.#conditions = conditions;
+    for (const { db, name, condition } of conditions) {
+      this.#slots.add(slotOf(db, name));
+      this.#byteLength += watchedByteLength(name) + (condition?.value.length ?? 0);
+    }
   }
 
   /** Returns those that were not watched before. For the others, the first version counts. */
@@ -55,11 +73,12 @@ export class WatchedKeys {
       this.#keys.delete(id);
       this.#byteLength -= watchedByteLength(key.name);
     }
-    if (this.#keys.size === 0) this.#slots.clear();
+    if (this.count === 0) this.#slots.clear();
   }
 
   forget(): void {
-    if (this.#keys.size === 0) return;
+    if (this.count === 0) return;
+    this.#conditions = [];
     this.#keys.clear();
     this.#slots.clear();
     this.#byteLength = 0;

@@ -230,8 +230,11 @@ export class Batch {
           continue;
         }
         // The groups have compared the versions before these transactions ran.
-        if (transaction.watched.some((key) => scratch.hasChanged(key))) {
-          item.answer = packAnswer(nullArrayReply);
+        const changed = transaction.watched.filter((key) => scratch.hasChanged(key));
+        if (changed.length > 0) {
+          // A condition may still hold for the new value, so the groups have to check it again.
+          const hasFailed = changed.some(({ condition }) => condition === undefined);
+          item.answer = hasFailed ? packAnswer(nullArrayReply) : notReached;
           continue;
         }
         const record = recordWithUser({ ...transaction, watched: [] });

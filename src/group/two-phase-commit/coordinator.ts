@@ -29,6 +29,7 @@ import {
   uncertainReply,
   unknownElsewhereReply,
   versionOfCalls,
+  versionOfTransaction,
 } from '../../link/index.js';
 import {
   answerFor,
@@ -199,7 +200,7 @@ export class Coordinator {
     const { machine, versions } = this.#options;
     let needed = featureVersions.twoPhaseCommit;
     for (const { transaction } of machine.applyVersion < applyVersionMax ? this.#waiting : []) {
-      const version = versionOfCalls(transaction.commands);
+      const version = versionOfTransaction(transaction);
       if (version > needed && versions.has(version)) needed = version;
     }
     return needed;

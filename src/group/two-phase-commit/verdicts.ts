@@ -4,7 +4,7 @@
 // transaction aborts, later ones that used the slots it wrote have made a dirty read, so they are
 // deferred to another batch.
 
-import type { ErrorReply } from '../../../resp/internal.js';
+import { type ErrorReply, errors } from '../../../resp/internal.js';
 import { type PartOutcome, slotOf } from '../../../sqlite-sm/internal.js';
 import { type Division, hasWrites } from '../../transactions/index.js';
 
@@ -44,9 +44,13 @@ function verdictOf(transaction: Candidate, dirty: ReadonlySet<number>): Verdict 
   let runs = mayCommit;
   for (const [group, { watched, slots }] of parts) {
     const outcome = outcomeIn(group);
-    if (outcome?.kind === 'refused') return outcome;
-    if (outcome?.kind === 'changed') {
-      if (!watched.some(({ db, name }) => dirty.has(slotOf(db, name)))) return outcome;
+    if (outcome?.kind === 'refused' || outcome?.kind === 'changed') {
+      // A condition of EXEC finds a wrong type. Like a change, that may come from a write that is
+      // not going to be committed.
+      const isOfWatched =
+        outcome.kind === 'changed' || outcome.reply.text === errors.wrongType.text;
+      const mayBeUndone = watched.some(({ db, name }) => dirty.has(slotOf(db, name)));
+      if (!isOfWatched || !mayBeUndone) return outcome;
     }
     if (outcome?.kind !== 'ran' || slots.some((slot) => dirty.has(slot))) runs = false;
   }

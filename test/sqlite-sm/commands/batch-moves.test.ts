@@ -2,6 +2,7 @@
 // the same in several steps.
 
 import assert from 'node:assert/strict';
+import { recordLimits } from '../../../sqlite-sm/base/budget.js';
 import { raiseVersionArgs } from '../../../sqlite-sm/index.js';
 import { SeededRandom, useMachine } from '../machine-fixture.js';
 
@@ -16,6 +17,21 @@ describe('Moves of several elements', () => {
     harness().run(...raiseVersionArgs(21));
     for (const line of ['LMOVEM a b LEFT LEFT', 'ZMOVE a b MIN', 'ZMOVEMEMBER a b MEMBERS 1 x']) {
       assert.match(String(run(line)), /^-ERR unknown command/);
+    }
+  });
+
+  it('pay for each element that LMPOP returns, from apply version 22 on', () => {
+    const { bytes } = recordLimits;
+    harness().run(...raiseVersionArgs(21));
+    harness().run('RPUSH', 'a', ...Array(2000).fill('x'));
+    recordLimits.bytes = 10_000;
+    try {
+      assert.equal((run('LMPOP 1 a LEFT COUNT 1000') as unknown[][])[1]!.length, 1000);
+      harness().raiseVersion();
+      assert.match(`${run('LMPOP 1 a LEFT COUNT 1000')}`, /^-ERR This takes more time or memory/);
+      assert.equal(run('LLEN a'), 1000);
+    } finally {
+      recordLimits.bytes = bytes;
     }
   });
 

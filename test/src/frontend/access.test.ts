@@ -107,6 +107,16 @@ describe('Users at a port', () => {
     assert.equal(eve.send('ACL WHOAMI'), '$7 default');
   });
 
+  it('need the right to read the keys in the conditions of EXEC', () => {
+    setUsers('ada ~a %W~{a}secret +@all');
+    const ada = login('ada');
+    assert.equal(
+      ada.send('MULTI', 'EXEC XX a IFEQ {a}secret guess'),
+      '+OK -EXECABORT Transaction discarded because of: NOPERM No permissions to access a key',
+    );
+    assert.equal(gate.taken.length + gate.reads.length, 0, 'nothing has come to the log');
+  });
+
   it('are refused when they queue, and again at EXEC', () => {
     setUsers('ada ~a ~{a}* +@all');
     const ada = login('ada');

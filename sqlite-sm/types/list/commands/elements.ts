@@ -85,6 +85,9 @@ export const listPopForm: PopForm<List, 'left' | 'right'> = {
   take(list, end, limit) {
     const isLeft = end === 'left';
     const count = Math.min(limit, list.count);
+    // Tens of millions of short elements would take gigabytes as objects.
+    const { budget } = list.data.owner;
+    if (budget.features.chargedPoppedElements) budget.copy(0, count);
     const elements = list.range(isLeft ? 0 : list.count - 1, count, !isLeft);
     list.drop(count, isLeft);
     return elements;

@@ -18,6 +18,8 @@ import { countTrimmed, entriesPerNode, parseTrimOptions } from './trimming.js';
 
 /** A command reads further entries while it is applied. */
 const idsMax = 10_000;
+/** How many entries fit into MAXSIZE is unknown until they are read. So many are fetched. */
+const sizedEntries = 128;
 /** For commands that were predicted earlier, and that come first. */
 const marginBytes = 256 * 1024;
 /** Stands for XADD among the numbers of groups. */
@@ -139,7 +141,12 @@ function* ofRead(question: Question, isOfGroup: boolean): Generator<Ranks> {
   const { stream, pages, args, key } = question;
   const reading = parseReading(args, isOfGroup);
   if ('kind' in reading) return;
-  const { names, idTexts, limit } = reading;
+  const { names, idTexts, maxCount, maxSize } = reading;
+  const limit = Math.min(
+    reading.limit,
+    maxCount,
+    Number.isFinite(maxSize) ? sizedEntries : Infinity,
+  );
   const { groups } = stream;
   const group = reading.group && groups.find(reading.group);
   if (isOfGroup && group === undefined) return;

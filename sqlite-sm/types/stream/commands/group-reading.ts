@@ -4,9 +4,9 @@
 import { Buffer } from 'node:buffer';
 import { errorReply, errors, nullArrayReply, type Reply } from '../../../../resp/internal.js';
 import { add } from '../../../base/integers.js';
-import { versionIf } from '../../../base/versions.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
+import { ReplyCaps } from '../../../keyspace/command-api/reply-caps.js';
 import { commandRows } from '../../../keyspace/command-api/rows.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
 import { advance } from '../progress.js';
@@ -17,12 +17,15 @@ import { entryReply, invalidId } from './arguments.js';
 import { closeConsumer, openConsumer } from './pending.js';
 import {
   awaitsStreams,
-  findClaim,
-  hideClaim,
+  capArguments,
+  capsOfReading,
+  hideNewOptions,
   keysBehindStreams,
   parseReading,
   type Reading,
   streamsReply,
+  takeBehind,
+  versionOfReading,
 } from './reading.js';
 
 const newestOfGroup = errorReply(
@@ -35,7 +38,7 @@ const newestOfGroup = errorReply(
 const idOfNew = idMax;
 
 function xreadgroup(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  const reading = parseReading(hideClaim(keyspace.applyVersion, args), true);
+  const reading = parseReading(hideNewOptions(keyspace.applyVersion, args), true);
   if ('kind' in reading) return reading;
   const { names, idTexts } = reading;
   const groupName = reading.group as Buffer;
@@ -57,8 +60,10 @@ function xreadgroup(keyspace: Keyspace, args: readonly Buffer[]): Reply {
     ids.push(id);
   }
   const found: [Buffer, Reply][] = [];
+  const caps = new ReplyCaps(reading);
   for (const [at, name] of names.entries()) {
-    const entries = readOne(keyspace, reading, name, ids[at] as StreamId);
+    if (caps.isReached) break;
+    const entries = readOne(keyspace, reading, caps, name, ids[at] as StreamId);
     if (entries !== undefined) found.push([Buffer.from(name), entries]);
   }
   return streamsReply(found);
@@ -68,6 +73,7 @@ function xreadgroup(keyspace: Keyspace, args: readonly Buffer[]): Reply {
 function readOne(
   keyspace: Keyspace,
   { group: groupName, consumer: consumerName, limit, isNoAck, claimMs }: Reading,
+  caps: ReplyCaps,
   name: Buffer,
   id: StreamId,
 ): Reply | undefined {
@@ -76,12 +82,13 @@ function readOne(
   const { nowMs } = keyspace;
   const group = groups.find(groupName as Buffer) as Group;
   const consumer = openConsumer(stream, group, consumerName as Buffer, nowMs);
+  const receiver = { stream, group, consumer, caps };
   const isNew = id === idOfNew;
   const claims = isNew && claimMs !== undefined;
-  const claimed = claims ? claim(stream, group, consumer, limit, claimMs, nowMs) : [];
+  const claimed = claims ? claim(receiver, limit, claimMs, nowMs) : [];
   const read = isNew
-    ? deliver(stream, group, consumer, limit - claimed.length, isNoAck ? undefined : nowMs)
-    : deliverAgain(stream, group, consumer, limit, idAfter(id) as StreamId, nowMs);
+    ? deliver(receiver, limit - claimed.length, isNoAck ? undefined : nowMs)
+    : deliverAgain(receiver, limit, idAfter(id) as StreamId, nowMs);
   const entries = claims
     ? claimed.concat(read.map((entry) => [...(entry as Reply[]), 0, 0]))
     : read;
@@ -91,21 +98,32 @@ function readOne(
   return isNew && entries.length === 0 ? undefined : entries;
 }
 
+/** Who gets entries of which stream, and how many the reply can still take. */
+interface Receiver {
+  readonly stream: Stream;
+  readonly group: Group;
+  readonly consumer: Consumer;
+  readonly caps: ReplyCaps;
+}
+
 /** The entries are answered with their idle time and the number of earlier deliveries. */
 function claim(
-  stream: Stream,
-  group: Group,
-  { number: consumer }: Consumer,
+  { stream, group, consumer: { number: consumer }, caps }: Receiver,
   limit: number,
   idleMs: number,
   nowMs: number,
 ): Reply[] {
-  return findIdle(stream, group, limit, nowMs - idleMs).map((pending) => {
+  const claimed: Reply[] = [];
+  for (const pending of findIdle(stream, group, caps.limitOf(limit), nowMs - idleMs)) {
+    if (caps.isReached) break;
     const { id, deliveryCount: before } = pending;
     const deliveryCount = add(before, 1) ?? before;
     stream.groups.putPending(group, { id, consumer, deliveredMs: nowMs, deliveryCount });
-    return [formatId(id), stream.find(id)!.fields, nowMs - deliveryTimeOf(group, pending), before];
-  });
+    const { fields } = stream.find(id)!;
+    caps.add(fields);
+    claimed.push([formatId(id), fields, nowMs - deliveryTimeOf(group, pending), before]);
+  }
+  return claimed;
 }
 
 /** Of deleted entries. Later claims continue, whereas one beyond its budget would be undone. */
@@ -131,13 +149,11 @@ function findIdle(stream: Stream, group: Group, limit: number, untilMs: number):
 
 /** `deliveredMs` is left out when the entries need not be acknowledged. */
 function deliver(
-  stream: Stream,
-  group: Group,
-  consumer: Consumer,
+  { stream, group, consumer, caps }: Receiver,
   limit: number,
   deliveredMs: number | undefined,
 ): readonly Reply[] {
-  const entries = stream.rangeBehind(group.lastId, limit);
+  const entries = takeBehind(stream, group.lastId, limit, caps);
   if (entries.length === 0) return [];
   stream.groups.put(entries.reduce((next, { id }) => advance(stream, next, id), group));
   if (deliveredMs !== undefined) {
@@ -152,22 +168,24 @@ function deliver(
 
 /** Pending entries that were deleted from the stream are answered without fields. */
 function deliverAgain(
-  stream: Stream,
-  group: Group,
-  consumer: Consumer,
+  { stream, group, consumer, caps }: Receiver,
   limit: number,
   from: StreamId,
   deliveredMs: number,
 ): readonly Reply[] {
   const { groups } = stream;
-  return groups.firstPending(group, consumer, limit, from).map((pending): Reply => {
+  const entries: Reply[] = [];
+  for (const pending of groups.firstPending(group, consumer, caps.limitOf(limit), from)) {
+    if (caps.isReached) break;
     const { id } = pending;
     const entry = stream.find(id);
-    if (entry === undefined) return [formatId(id), nullArrayReply];
+    caps.add(entry?.fields ?? []);
+    entries.push(entry === undefined ? [formatId(id), nullArrayReply] : entryReply(entry));
+    if (entry === undefined) continue;
     const deliveryCount = add(pending.deliveryCount, 1) ?? pending.deliveryCount;
     groups.putPending(group, { ...pending, deliveredMs, deliveryCount });
-    return entryReply(entry);
-  });
+  }
+  return entries;
 }
 
 export const groupReadingCommands = commandRows({ group: 'stream', applyVersion: 3 }, [
@@ -177,6 +195,7 @@ export const groupReadingCommands = commandRows({ group: 'stream', applyVersion:
     arguments: [
       arg.block('group-block', [arg.string('group'), arg.string('consumer')], { token: 'GROUP' }),
       arg.integer('count', { token: 'COUNT', ...arg.optional }),
+      ...capArguments,
       arg.integer('milliseconds', { token: 'BLOCK', ...arg.optional }),
       arg.integer('min-idle-time', { token: 'CLAIM', ...arg.optional }),
       arg.token('NOACK', arg.optional),
@@ -191,7 +210,8 @@ export const groupReadingCommands = commandRows({ group: 'stream', applyVersion:
       'Deliver new entries to a consumer, or return what it has not acknowledged; ' +
       'wait for new ones if asked to.',
     complexity: 'O(M log N) for M entries returned, N in the streams',
-    applyVersionFor: (args) => versionIf(findClaim(args) > 0, 'redis88Commands'),
+    applyVersionFor: (args) => versionOfReading(args, true),
+    replyCaps: (args) => capsOfReading(args, true),
     run: xreadgroup,
     keyEvents: [],
     ...awaitsStreams(true),

@@ -14,13 +14,14 @@ import {
 } from '../../../../resp/internal.js';
 import { parseInteger } from '../../../base/integers.js';
 import { mapKeyOf } from '../../../base/map-key.js';
-import { featuresAt } from '../../../base/versions.js';
+import { featuresAt, versionIf } from '../../../base/versions.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
+import { type Caps, hasCaps, ReplyCaps } from '../../../keyspace/command-api/reply-caps.js';
 import { commandRows } from '../../../keyspace/command-api/rows.js';
 import type { Awaited, DataCommand, KeySpec } from '../../../keyspace/command-api/table.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
-import { type Stream, streamType } from '../stream.js';
+import { type Stream, type StreamEntry, streamType } from '../stream.js';
 import { idBefore, idMin, parseId, type StreamId } from '../stream-ids.js';
 import { entryReply, invalidId } from './arguments.js';
 
@@ -37,13 +38,14 @@ const claimOfXread = errorReply(
 );
 const notIdleTime = errorReply('ERR min-idle-time is not an integer or out of range');
 const negativeIdleTime = errorReply('ERR min-idle-time must be a positive integer');
+const capBelowCount = errorReply('ERR MAXCOUNT must be greater than or equal to COUNT');
 const noGroup = errorReply('ERR Missing GROUP option for XREADGROUP');
 const newOfXread = errorReply(
   'ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> ' +
     'option.',
 );
 
-export interface Reading {
+export interface Reading extends Caps {
   readonly names: readonly Buffer[];
   readonly idTexts: readonly Buffer[];
   /** The position of the first of them among the arguments. */
@@ -62,6 +64,7 @@ export interface Reading {
 
 export function parseReading(args: readonly Buffer[], isOfGroup: boolean): Reading | ErrorReply {
   let limit = Number.POSITIVE_INFINITY;
+  const caps = { maxCount: Number.POSITIVE_INFINITY, maxSize: Number.POSITIVE_INFINITY };
   let timeoutMs: number | undefined;
   let group: Buffer | undefined;
   let consumer: Buffer | undefined;
@@ -80,13 +83,35 @@ export function parseReading(args: readonly Buffer[], isOfGroup: boolean): Readi
       const count = parseInteger(args[at] as Buffer);
       if (count === undefined) return errors.notInteger;
       limit = count > 0 ? Number(count) : Number.POSITIVE_INFINITY;
+    } else if ((isWord(option, 'maxcount') || isWord(option, 'maxsize')) && more > 0) {
+      at++;
+      const cap = parseInteger(args[at] as Buffer);
+      const isCount = isWord(option, 'maxcount');
+      if (cap === undefined || cap < 1) {
+        return errorReply(`ERR ${isCount ? 'MAXCOUNT' : 'MAXSIZE'} must be a positive integer`);
+      }
+      caps[isCount ? 'maxCount' : 'maxSize'] = Number(cap);
     } else if (isWord(option, 'streams') && more > 0) {
+      if (Number.isFinite(limit) && caps.maxCount < limit) return capBelowCount;
       if (more % 2 !== 0) return unbalanced(isOfGroup);
       if (isOfGroup && group === undefined) return noGroup;
       const idsAt = at + 1 + more / 2;
       const names = args.slice(at + 1, idsAt);
       const idTexts = args.slice(idsAt);
-      return { names, idTexts, idsAt, limit, timeoutMs, group, consumer, isNoAck, claimMs };
+      const { maxCount, maxSize } = caps;
+      return {
+        names,
+        idTexts,
+        idsAt,
+        limit,
+        maxCount,
+        maxSize,
+        timeoutMs,
+        group,
+        consumer,
+        isNoAck,
+        claimMs,
+      };
     } else if (isWord(option, 'group') && more > 1) {
       if (!isOfGroup) return groupOfXread;
       [group, consumer] = args.slice(at + 1);
@@ -105,27 +130,37 @@ export function parseReading(args: readonly Buffer[], isOfGroup: boolean): Readi
   return errors.syntax;
 }
 
-/** The position of the option CLAIM in XREAD or XREADGROUP, whose name is at `start`; or 0. */
-export function findClaim(args: readonly Buffer[], start = 0): number {
+const capWords = ['maxcount', 'maxsize'];
+
+/** The position of one of these options in XREAD or XREADGROUP, whose name is at `start`; or 0. */
+function findOption(words: readonly string[], args: readonly Buffer[], start = 0): number {
   for (let at = start + 1; at < args.length && !isWord(args[at]!, 'streams'); at++) {
-    if (isWord(args[at]!, 'claim')) return at;
+    if (words.some((word) => isWord(args[at]!, word))) return at;
     if (isWord(args[at]!, 'group')) at += 2;
   }
   return 0;
 }
 
+/** For `applyVersionFor`. */
+export function versionOfReading(args: readonly Buffer[], isOfGroup: boolean): number {
+  if (findOption(capWords, args) > 0) return versionIf(true, 'streamReplyCaps');
+  return versionIf(isOfGroup && findOption(['claim'], args) > 0, 'redis88Commands');
+}
+
 /**
- * Below its apply version, CLAIM is replaced by an unknown option. So the command also has no keys
+ * Below its apply version, an option is replaced by an unknown one. So the command also has no keys
  * and does not block, as in earlier releases, which a script can observe.
  */
-export function hideClaim(
+export function hideNewOptions(
   applyVersion: number,
   args: readonly Buffer[],
   start = 0,
 ): readonly Buffer[] {
-  if (featuresAt(applyVersion).redis88Commands) return args;
+  const { streamReplyCaps, redis88Commands } = featuresAt(applyVersion);
+  if (streamReplyCaps) return args;
   const isReading = isWord(args[start]!, 'xreadgroup') || isWord(args[start]!, 'xread');
-  const at = isReading ? findClaim(args, start) : 0;
+  if (!isReading) return args;
+  const at = findOption(redis88Commands ? capWords : ['claim', ...capWords], args, start);
   return at === 0 ? args : [...args].with(at, Buffer.from('?????'));
 }
 
@@ -148,8 +183,38 @@ export function streamsReply(streams: readonly (readonly [Buffer, Reply])[]): Re
   return streams.length === 0 ? nullArrayReply : pairMapReply(streams);
 }
 
+/** The first entries behind an id that fit into the reply. They are counted in `caps`. */
+export function takeBehind(
+  stream: Stream,
+  id: StreamId,
+  limit: number,
+  caps: ReplyCaps,
+): StreamEntry[] {
+  const wanted = caps.limitOf(limit);
+  if (!caps.limitsSize) {
+    const entries = stream.rangeBehind(id, wanted);
+    for (const { fields } of entries) caps.add(fields);
+    return entries;
+  }
+  // One at a time, because any number of entries may be far larger than the cap.
+  const taken: StreamEntry[] = [];
+  while (taken.length < wanted && !caps.isReached) {
+    const [entry] = stream.rangeBehind(taken.at(-1)?.id ?? id, 1);
+    if (entry === undefined) break;
+    caps.add(entry.fields);
+    taken.push(entry);
+  }
+  return taken;
+}
+
+/** For `replyCaps`. */
+export function capsOfReading(args: readonly Buffer[], isOfGroup: boolean): Caps | undefined {
+  const reading = parseReading(args, isOfGroup);
+  return 'kind' in reading || !hasCaps(reading) ? undefined : reading;
+}
+
 function xread(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  const reading = parseReading(hideClaim(keyspace.applyVersion, args), false);
+  const reading = parseReading(hideNewOptions(keyspace.applyVersion, args), false);
   if ('kind' in reading) return reading;
   const { names, idTexts, limit } = reading;
   const ids: StreamId[] = [];
@@ -163,16 +228,21 @@ function xread(keyspace: Keyspace, args: readonly Buffer[]): Reply {
     ids.push(id);
   }
   const found: [Buffer, Reply][] = [];
-  // The same question has the same answer, however often it comes.
+  // Without caps, the same question has the same answer, however often it comes.
   const known = new Map<string, readonly Reply[]>();
+  const caps = new ReplyCaps(reading);
+  const read = (name: Buffer, id: StreamId): readonly Reply[] => {
+    const stream = keyspace.read(name, streamType);
+    return stream === undefined || stream === null
+      ? []
+      : takeBehind(stream, id, limit, caps).map(entryReply);
+  };
   for (const [at, name] of names.entries()) {
+    if (caps.isReached) break;
     const id = ids[at] as StreamId;
     const question = `${id} ${mapKeyOf(name)}`;
-    const entries =
-      known.get(question) ??
-      keyspace.read(name, streamType)?.rangeBehind(id, limit).map(entryReply) ??
-      [];
-    if (names.length > 1) known.set(question, entries);
+    const entries = known.get(question) ?? read(name, id);
+    if (names.length > 1 && !hasCaps(reading)) known.set(question, entries);
     if (entries.length > 0) found.push([Buffer.from(name), entries]);
   }
   return streamsReply(found);
@@ -233,12 +303,18 @@ export function keysBehindStreams(isOfGroup: boolean, startFrom: number): KeySpe
   };
 }
 
+export const capArguments = [
+  arg.integer('maxcount', { token: 'MAXCOUNT', since: '8.10.0', ...arg.optional }),
+  arg.integer('maxsize', { token: 'MAXSIZE', since: '8.10.0', ...arg.optional }),
+];
+
 export const readingCommands = commandRows({ group: 'stream', applyVersion: 3 }, [
   {
     name: 'xread',
     arity: -4,
     arguments: [
       arg.integer('count', { token: 'COUNT', ...arg.optional }),
+      ...capArguments,
       arg.integer('milliseconds', { token: 'BLOCK', ...arg.optional }),
       arg.block('streams', [arg.key('key', arg.multiple), arg.string('id', arg.multiple)], {
         token: 'STREAMS',
@@ -249,6 +325,8 @@ export const readingCommands = commandRows({ group: 'stream', applyVersion: 3 },
     since: '5.0.0',
     summary: 'Return the entries after given IDs; wait for new ones if asked to.',
     complexity: 'O(log N + M) for N entries in the streams, M returned',
+    applyVersionFor: (args) => versionOfReading(args, false),
+    replyCaps: (args) => capsOfReading(args, false),
     run: xread,
     ...awaitsStreams(false),
   },

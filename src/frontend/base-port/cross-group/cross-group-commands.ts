@@ -45,7 +45,7 @@ import {
   slotsOf,
   unansweredBytesMax,
   unknownElsewhereReply,
-  versionOfCalls,
+  versionOfTransaction,
   WatchRead,
 } from '../../../link/index.js';
 import {
@@ -258,8 +258,8 @@ export class CrossGroupCommands {
   }
 
   /** A leader closes its link on an unknown command. Undefined until the links are open. */
-  #isKnown({ commands }: Asked, { parts }: Division): boolean | undefined {
-    const version = versionOfCalls(commands);
+  #isKnown(asked: Asked, { parts }: Division): boolean | undefined {
+    const version = versionOfTransaction(asked);
     if (!featuresAt(version).versionCheckOverGroups) return true;
     const links = [this.#coordinatorLink(), ...[...parts.keys()].map(this.#options.linkOf)];
     for (const link of links) link?.wake();

@@ -63,6 +63,22 @@ describe('A client that waits for keys of two groups', () => {
     second!.owns = (slot) => slot > 8191 || slot === slotOfC;
   }
 
+  it('gets at most MAXCOUNT entries from the streams of both groups together', () => {
+    for (const key of ['a', 'b']) {
+      other.ask(`XADD ${key} 1-0 f v`, `XADD ${key} 2-0 f v`, `XGROUP CREATE ${key} g 0`);
+    }
+    const two = `*2 ${entryOf('a', '2-0')} ${entryOf('b', '1-0')}`;
+    assert.equal(client.ask('XREAD MAXCOUNT 2 STREAMS a b 1 0'), two);
+    assert.equal(client.ask('XREAD MAXSIZE 1 STREAMS b a 0 0'), `*1 ${entryOf('b', '1-0')}`);
+    const reading = 'XREADGROUP GROUP g x MAXCOUNT 1 BLOCK 0 STREAMS a b > >';
+    const replies = [1, 2, 3, 4].map(() => client.ask(reading));
+    const entries = ['a', 'b'].flatMap((key) => [entryOf(key, '1-0'), entryOf(key, '2-0')]);
+    assert.deepEqual(
+      replies,
+      entries.map((entry) => `*1 ${entry}`),
+    );
+  });
+
   it('takes from the first key that has something, without a two-phase commit', () => {
     other.ask('RPUSH a 1', 'RPUSH b 2', 'RPUSH d 3');
     const pops = [1, 2, 3].map(() => client.ask('BLPOP c a b d 0'));
