@@ -96,16 +96,18 @@ export const serverOptionTable = {
     default: 'no',
     choices: ['no', 'yes'],
     meaning:
-      'With `join`: whether an empty server replaces the dead one whose address it has, while ' +
-      'all others are healthy. With `founders`, a removed server also joins anew when it starts',
+      'Whether a server that starts with `join` and an empty directory takes the place of the ' +
+      'failed server that had the same address. It does so only while all other servers are ' +
+      'healthy. If `founders` is set too, a server that was removed joins again when it starts',
   },
   founders: {
     type: 'text',
     default: '',
     isList: true,
     meaning:
-      'With `join`: the `join-as` of 3 to 15 servers, separated by spaces. If all are empty and ' +
-      'permitted to, they found a cluster. An empty server waits until it has one',
+      'The addresses of the 3 to 15 servers that create the cluster, as in their `join-as`, ' +
+      'separated by spaces. It needs `join`. They create the cluster once all of them run with ' +
+      'an empty directory and have their `founding-permit-file`. Until then, an empty server waits',
   },
   'founding-permit-file': {
     type: 'text',
