@@ -82,9 +82,6 @@ export class Transactions {
       ? notInMultiReply
       : refusalOfSubcommand(command, args);
     if (refusal !== undefined) return this.#outcomes.refuse(connection, refusal);
-    if (transaction.count - transaction.dataCommandCount >= limits.transactionServerCommandsMax) {
-      return this.#outcomes.refuse(connection, tooManyQueued);
-    }
     if (!this.#hasSpace(connection, commandByteLength(args))) {
       return this.#outcomes.refuse(connection, transactionTooLong);
     }
@@ -481,9 +478,6 @@ const watchInMulti = errorReply('ERR WATCH inside MULTI is not allowed');
 const abortReply = errorReply('EXECABORT Transaction discarded because of previous errors.');
 const transactionTooLong = errorReply(
   `ERR transaction is longer than the limit of ${limits.transactionBytesMax} bytes`,
-);
-const tooManyQueued = errorReply(
-  `ERR more commands are queued than the limit of ${limits.transactionServerCommandsMax}`,
 );
 const tooManyKeys = errorReply(
   `ERR the queued commands name more keys than the limit of ${limits.transactionKeysMax}`,

@@ -10,12 +10,7 @@ export const limits = Object.freeze({
   keyBytesMax,
   /** Bytes of a transaction with its watched keys, which must fit into one entry. */
   transactionBytesMax: 64 * MiB,
-  /**
-   * Server commands of a transaction, such as PUBLISH. They run without a pause, in some tenths of
-   * a second. Data commands are limited by their bytes and their budget, and pause.
-   */
-  transactionServerCommandsMax: 20_000,
-  /** Each takes one to three microseconds. Enough for a hundred keys in each command. */
+  /** Keys that the commands of a transaction name. Each takes one to three microseconds. */
   transactionKeysMax: 2 * 1024 * 1024,
   /** Keys that a client watches. Their versions are read and compared without a pause. */
   watchedKeysMax: 10_000,

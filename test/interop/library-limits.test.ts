@@ -49,6 +49,11 @@ for (const groupCount of [1, 3]) {
       assert.equal(await client.call('DBSIZE'), 30_000);
     });
 
+    it('runs 100,000 PUBLISHes in one transaction, which is what a pipeline of redis-py is', async () => {
+      const replies = await exec(100_000, (at) => ['PUBLISH', 'news', at]);
+      assert.deepEqual(replies, Array(100_000).fill(0));
+    });
+
     it('runs half a million tiny commands at once, and refuses a million [slow]', async () => {
       assert.match(await endOfIncrements(500_000), /:499999\r\n:500000\r\n/);
       assert.match(await endOfIncrements(1_000_000), /-EXECABORT/);

@@ -302,17 +302,15 @@ describe('A transaction at the gate', () => {
     assert.match(client.send('EXEC'), /^-EXECABORT /);
   });
 
-  it('is limited in server commands, and not in data commands', () => {
+  it('takes server commands up to its limit on bytes, whatever their number', () => {
     client.send('MULTI');
-    const commands = Buffer.alloc(
-      14 * limits.transactionServerCommandsMax,
-      encodeRequest(['PING']),
-    );
-    client.socket.emit('data', commands);
-    assert.equal(client.connection.session.transaction!.count, limits.transactionServerCommandsMax);
+    client.socket.emit('data', Buffer.alloc(14 * 30_000, encodeRequest(['PING'])));
+    const { transaction } = client.connection.session;
+    assert.deepEqual([transaction!.count, transaction!.isFlawed], [30_000, false]);
     client.take();
-    assert.match(client.send('SET a 1'), /QUEUED/);
-    assert.match(client.send('PING'), /^-ERR more commands are queued than the limit of 20000$/);
+    const long = encodeRequest(['ECHO', 'x'.repeat(limits.transactionBytesMax - 2_000_000)]);
+    client.socket.emit('data', long);
+    assert.match(client.take(), /^-ERR transaction is longer than the limit/);
     assert.match(client.send('EXEC'), /^-EXECABORT /);
   });
 
