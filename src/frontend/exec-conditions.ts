@@ -6,6 +6,7 @@ import {
   type CheckedCommand,
   conditionKinds,
   hasValueAsCondition,
+  type KeyCondition,
   keyTooLong,
   unknownKeys,
 } from '../../sqlite-sm/internal.js';
@@ -41,13 +42,16 @@ export function parseConditions(db: number, args: readonly Buffer[]): WatchedKey
   });
 }
 
+export function conditionKindOf(word: Buffer): KeyCondition['kind'] | undefined {
+  const name = word.length <= wordBytesMax ? lowerCase(word) : '';
+  return conditionKinds.find((kind) => kind === name);
+}
+
 /** Undefined if the arguments are malformed. */
 function placesOf(args: readonly Buffer[]) {
   const places = [];
   for (let at = 1; at < args.length;) {
-    const word = args[at]!;
-    const name = word.length <= wordBytesMax ? lowerCase(word) : '';
-    const kind = conditionKinds.find((each) => each === name);
+    const kind = conditionKindOf(args[at]!);
     if (kind === undefined) return undefined;
     places.push({ kind, keyAt: at + 1 });
     at += hasValueAsCondition(kind) ? 3 : 2;

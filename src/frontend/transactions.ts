@@ -5,7 +5,13 @@
 // follower, for a client that sent READONLY, an EXEC that only reads is a read. So is a plain read
 // at a leader, unless it is pipelined: in the log, all clients would wait for its cold data.
 
-import { type ErrorReply, errorReply, queuedReply, type Reply } from '../../resp/internal.js';
+import {
+  type ErrorReply,
+  errorReply,
+  queuedReply,
+  type Reply,
+  wrongArity,
+} from '../../resp/internal.js';
 import {
   addPermissions,
   type Command,
@@ -49,7 +55,7 @@ import { type Unfinished, unfinished } from './connection/steps.js';
 import type { Transaction } from './connection/transaction.js';
 import type { WatchedKeys } from './connection/watched-keys.js';
 import type { DispatchParts } from './dispatch-parts.js';
-import { checkedConditions, parseConditions } from './exec-conditions.js';
+import { checkedConditions, conditionKindOf, parseConditions } from './exec-conditions.js';
 import type { Outcomes } from './outcomes.js';
 import { lacksOwnWrites, refusalOfScripts } from './routing-policy.js';
 import type { SearchSteps } from './search-steps.js';
@@ -205,6 +211,10 @@ export class Transactions {
   exec(connection: Connection, command: ServerCommand, args: readonly Buffer[]): boolean {
     const { session } = connection;
     const { transaction, watched } = session;
+    // Redis has no conditions, and answers any other argument like this.
+    if (args[1] !== undefined && conditionKindOf(args[1]) === undefined) {
+      return this.abort(connection, wrongArity('exec'));
+    }
     if (transaction === undefined) return this.#outcomes.refuse(connection, execWithoutMulti);
     if (transaction.isPausedAsWrite && this.#parts.holds.pause.mode !== 'none') {
       return this.#outcomes.hold(connection, 'pause');

@@ -31,6 +31,7 @@ const changedSince7: Readonly<Record<string, string>> = {
   'command|getkeysandflags': 'there are arguments',
   'config|get': 'a repeated argument, not a block',
   'config|set': 'the block has another name',
+  exec: 'the conditions are new',
   flushall: 'the choice has another name',
   flushdb: 'the choice has another name',
   'function|flush': 'the choice has another name',
@@ -66,6 +67,7 @@ const changedSince7: Readonly<Record<string, string>> = {
   'xgroup|setid': 'some arguments have other names',
   'xinfo|consumers': 'some arguments have other names',
   'xinfo|stream': 'some arguments have other names',
+  xread: 'MAXCOUNT and MAXSIZE are new',
   xreadgroup: 'some arguments have other names',
   xsetid: 'some arguments have other names',
   xtrim: 'KEEPREF and its like are new',
@@ -143,7 +145,8 @@ describe('COMMAND DOCS', () => {
     const syntax = (all: readonly Argument[] = []): unknown =>
       all.map((each) => [each.name, each.type, each.token, each.flags, syntax(each.arguments)]);
     for (const name of names.split(' ')) {
-      assert.deepEqual(syntax(ours.get(name)!.arguments), syntax(docs.get(name)!.arguments), name);
+      const own = ours.get(name)!.arguments?.filter(({ since }) => since !== '8.10.0');
+      assert.deepEqual(syntax(own), syntax(docs.get(name)!.arguments), name);
     }
   });
 

@@ -140,7 +140,8 @@ describe('Redis and Holt, transactions', () => {
         const [[, arity, flags, ...rest]] = info as [[string, number, string[], ...unknown[]]];
         return [arity, flags.toSorted(), ...rest];
       });
-      assert.deepEqual(ours, theirs, name);
+      // EXEC takes the conditions of Valkey, and so has its arity.
+      assert.deepEqual(ours, name === 'exec' ? theirs!.with(0, -1) : theirs, name);
     }
     await ask(pair, ['COMMAND', 'GETKEYS', 'WATCH', 'a', 'b'], 'the keys of WATCH');
     pair.ours.close();

@@ -79,9 +79,10 @@ describe('The conditions of EXEC', () => {
   });
 
   it('discard the transaction if they are malformed or too many', () => {
-    for (const bad of ['IFEQ a', 'NX', 'a', 'XX a b', 'IFEQUAL a 10']) {
+    for (const bad of ['IFEQ a', 'NX', 'XX a b', 'XX a IFEQUAL a 10']) {
       assert.match(exec(['INCR b'], bad), /^-EXECABORT .* invalid check condition syntax$/, bad);
     }
+    assert.match(exec(['INCR b'], 'a'), /^-EXECABORT .* wrong number of arguments/);
     const many = ['EXEC', ...Array(10_001).fill(['XX', 'a']).flat()];
     assert.match(client.askWords(['MULTI'], many), /EXECABORT .* more conditions than/);
     assert.match(client.askWords(['MULTI'], ['EXEC', 'NX', 'k'.repeat(70_000)]), /key is longer/);
