@@ -119,7 +119,9 @@ export class Subject {
     const reply = this.#execute(args, nowMs);
     keyspace.feeds.capture?.endRecord(nowMs);
     const usedSteps = this.#meter.now() - start;
-    const [steps, bytes] = [before.steps - budget.left.steps, before.bytes - budget.left.bytes];
+    // What a script earns by deleting keys is no part of a price.
+    const steps = before.steps + budget.left.earnedSteps! - budget.left.steps;
+    const bytes = before.bytes - budget.left.bytes;
     budget.end();
     const growth = isWrite && !isScript ? this.#size() - this.#sizeBefore : 0;
     // A command alone may write again what there is. Only a transaction can repeat that.

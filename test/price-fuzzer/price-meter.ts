@@ -59,7 +59,9 @@ function measureRecord(
   const reply = execute(keyspace, args, nowMs);
   if (reply === beyondBudget) keyspace.rollBack(counter);
   const usedMs = elapsedMs();
-  const { steps, bytes } = budget.left;
+  // What a script earns by deleting keys is no part of a price.
+  const { bytes, earnedSteps = 0 } = budget.left;
+  const steps = budget.left.steps - earnedSteps;
   budget.end();
   // A record ends when either its steps or its bytes run out.
   const leftShare = Math.max(0, Math.min(steps / recordLimits.steps, bytes / recordLimits.bytes));
