@@ -969,7 +969,7 @@ describe('Server commands', () => {
     const [watch, exec] = run('command info watch exec') as Reply[][];
     assert.deepEqual(watch!.slice(0, 2), ['watch', -2]);
     assert.deepEqual(watch!.slice(3, 6), [1, -1, 1]);
-    assert.deepEqual(exec!.slice(0, 2), ['exec', 1]);
+    assert.deepEqual(exec!.slice(0, 2), ['exec', -1]);
     const docs = run('command docs multi exec discard watch unwatch') as MapReply;
     assert.equal(docs.entries.length, 5);
     assert.equal((run('command docs object|encoding') as MapReply).entries.length, 1);
