@@ -39,7 +39,7 @@ export const loneCommandFactor = 4;
 /**
  * Job queues empty a queue with one script. So a script earns these steps for each key that it
  * deletes, up to a share of the record's own. That is enough for half a million jobs of BullMQ,
- * while a script that loops for ever is ended as soon as without it.
+ * while an endless loop that deletes nothing is ended as soon as without it.
  */
 const stepsPerDeletedKey = 4000;
 const earnedShareMax = 1.5;

@@ -83,7 +83,8 @@ export class WatchedKey implements WatchedVersion {
   constructor(db: number, name: Uint8Array, condition?: KeyCondition) {
     this.db = db;
     this.name = Buffer.from(name);
-    this.condition = condition;
+    // Copied like the name, because the key outlives the bytes of an EXEC that has to wait.
+    this.condition = condition && { kind: condition.kind, value: Buffer.from(condition.value) };
   }
 }
 
