@@ -21,7 +21,7 @@ export interface HttpPortOptions {
 }
 
 export const httpLimits = {
-  /** Beyond it, the connection is closed that has waited longest. */
+  /** Beyond it, the connection whose last request is the oldest is closed. */
   connectionsMax: 128,
   /** For a connection to send its first request, and for an answer to be made and taken. */
   requestMs: 10_000,
@@ -59,7 +59,7 @@ export class HttpPort {
   /** It listens nowhere, and is handed the sockets. */
   readonly #http: http.Server;
   #listeners: readonly net.Server[] = [];
-  /** The one that was served longest ago is the first. */
+  /** In the order of their last requests, or of their arrival if they have sent none. */
   readonly #visitors = new Set<Visitor>();
   readonly #bySocket = new WeakMap<net.Socket, Visitor>();
 
@@ -122,6 +122,7 @@ export class HttpPort {
       this.#end(oldest);
     }
     const visitor: Visitor = { socket, timer: undefined, openRequests: 0 };
+    this.#putLast(visitor);
     this.#allow(visitor, this.#limits.requestMs);
     socket.on('error', () => socket.destroy());
     socket.once('close', () => this.#end(visitor));
@@ -156,6 +157,7 @@ export class HttpPort {
     const { requestMs, idleMs, pipelinedMax } = this.#limits;
     visitor.openRequests += 1;
     if (visitor.openRequests > pipelinedMax) return this.#end(visitor);
+    this.#putLast(visitor);
     this.#allow(visitor, requestMs);
     response.once('finish', () => {
       visitor.openRequests -= 1;
@@ -180,6 +182,14 @@ export class HttpPort {
     if (visitor.socket.destroyed) return;
     clearTimeout(visitor.timer);
     visitor.timer = setTimeout(() => this.#end(visitor), milliseconds);
+  }
+
+  /**
+   * A request does this, and its answer does not. Otherwise connections that were answered late, and
+   * are now idle, would outlast newer ones that still wait for their answers.
+   */
+  #putLast(visitor: Visitor): void {
+    if (visitor.socket.destroyed) return;
     this.#visitors.delete(visitor);
     this.#visitors.add(visitor);
   }

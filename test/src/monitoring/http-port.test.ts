@@ -11,16 +11,20 @@ describe('HttpPort', () => {
   let port: HttpPort;
   let asked: string[];
   let sockets: net.Socket[];
+  /** Requests for `/held` are answered when the test calls these. */
+  let held: (() => void)[];
 
   async function open(limits: Partial<typeof httpLimits> = {}): Promise<void> {
     asked = [];
     sockets = [];
+    held = [];
     port = await HttpPort.listen({
       addresses: [{ host: '127.0.0.1', isOptional: false }],
       port: 0,
       tls: () => undefined,
       answer: async ({ url }) => {
         asked.push(url!);
+        if (url === '/held') await new Promise<void>((resolve) => held.push(resolve));
         return textAnswer(200, url === '/large' ? 'x'.repeat(32 * 1024 * 1024) : 'word');
       },
       onWarning: (text) => assert.fail(text),
@@ -92,6 +96,24 @@ describe('HttpPort', () => {
     assert.equal(await hanging[0]!.received, '');
     hanging[1]!.socket.write(request.slice(3));
     assert.match(String(await once(hanging[1]!.socket, 'data')), /^HTTP\/1.1 200/);
+  });
+
+  it('ends a connection that was answered late before one that asked after it', async () => {
+    await open({ connectionsMax: 2 });
+    const ask = async () => {
+      const before = held.length;
+      const visitor = await connect('GET /held HTTP/1.1\r\n\r\n');
+      while (held.length === before) await new Promise(setImmediate);
+      return visitor;
+    };
+    const [answered, waiting] = [await ask(), await ask()];
+    held[0]!();
+    await once(answered.socket, 'data');
+    await ask();
+    const closed = [answered, waiting].map((visitor) => visitor.received.then(() => visitor));
+    assert((await Promise.race(closed)) === answered, 'the waiting request was cut off');
+    held[1]!();
+    assert.match(String(await once(waiting.socket, 'data')), /^HTTP\/1.1 200/);
   });
 
   it('takes few requests from one who does not wait for the answers', async () => {
