@@ -67,7 +67,6 @@ const usersOfTypes: Readonly<Record<string, readonly string[]>> = {
   'index.ts': ['hash', 'stream', 'string'],
   'internal.ts': ['json'],
   'machine/key-index.ts': ['stream'],
-  'redis-interop/effects/hidden-expiries.ts': ['hash'],
   'redis-interop/import/replicated-commands.ts': ['sorted-set'],
   'scripts/script-calls.ts': ['stream'],
   'scripts/server-facts.ts': ['stream'],

@@ -214,6 +214,8 @@ export const featureVersions = {
   streamReplyCaps: 22,
   /** LMPOP and BLMPOP pay for the object of each element that they return. */
   chargedPoppedElements: 22,
+  /** Members of sets can expire, and their table has a column for the time. */
+  memberExpiry: 22,
 } satisfies Record<string, number>;
 
 /**
@@ -333,6 +335,8 @@ const priceVersions = {
 
   /** Each byte of a long list that a search passes, which may be on disk (list/search-price.ts). */
   searchedListByte: [22, 1],
+  /** Each expired member that SPOP deletes before it chooses. */
+  expiredMember: [22, 60],
 } as const satisfies Record<string, readonly [number, number]>;
 
 export type Prices = { readonly [Price in keyof typeof priceVersions]: number };

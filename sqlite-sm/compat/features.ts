@@ -30,6 +30,7 @@ type Later =
   | 'execConditions'
   | 'streamReplyCaps'
   | 'chargedPoppedElements'
+  | 'memberExpiry'
   | 'valkey92Payloads'
   | 'unicodeWords'
   | 'coldLists'

@@ -4,6 +4,7 @@
 import { Buffer } from 'node:buffer';
 import { type ErrorReply, errorReply, errors, okReply, type Reply } from '../../resp/internal.js';
 import { add, parseInteger } from '../base/integers.js';
+import { versionIf } from '../base/versions.js';
 import * as arg from '../keyspace/command-api/argument-docs.js';
 import { isWord } from '../keyspace/command-api/arguments.js';
 import type { ChangedKey, KeyEvents } from '../keyspace/command-api/event-rules.js';
@@ -21,7 +22,7 @@ import {
   payloadVersion,
 } from '../rdb/footer.js';
 import { MalformedRdbError, TooLargeRdbError, UnsupportedRdbError } from '../rdb/rdb-errors.js';
-import { valkeyVersion } from '../rdb/value-types.js';
+import { holtTimedSet, valkeyVersion } from '../rdb/value-types.js';
 import { dumpValue } from '../types/dump-value.js';
 import { loadValue } from '../types/load-value.js';
 import { collectionTypes, definitionOfModuleValue } from '../types/registry.js';
@@ -177,6 +178,7 @@ const restoreFacts = {
   applyVersionFor: ([, , , payload]) =>
     Math.max(
       applyVersionOfPayload(payload),
+      versionIf(payload?.[0] === holtTimedSet, 'memberExpiry'),
       (payload && definitionOfModuleValue(payload))?.module?.applyVersion ?? 1,
     ),
   complexity: 'O(N) for N bytes or elements; O(N log N) for a sorted set',

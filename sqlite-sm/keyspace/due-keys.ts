@@ -1,10 +1,12 @@
 // Deletes keys and elements that are due, though no command has asked for them.
 
+import { Buffer } from 'node:buffer';
 import { numberBytes } from '../base/element.js';
 import { stringType } from '../base/type-codes.js';
 import type { KeyRef } from '../memory/key-orders.js';
 import type { Keys } from '../memory/keys.js';
 import { isColdAndLarge } from './containers/cold-collections.js';
+import { elementExpiryOf } from './element-expiry.js';
 import type { Keyspace } from './keyspace.js';
 
 /** When one `removeDue` has deleted values of this size, it leaves the rest to the next. */
@@ -112,7 +114,12 @@ function lengthInMemory(keys: Keys, entry: number): number {
  * Returns the number of removed elements. When all elements are due, the whole key is removed, and
  * counts as one.
  */
-function removeDueElements(keyspace: Keyspace, keys: Keys, entry: number, limit: number): number {
+export function removeDueElements(
+  keyspace: Keyspace,
+  keys: Keys,
+  entry: number,
+  limit: number,
+): number {
   const endMs = keyspace.endMs(keys, entry);
   if (endMs !== null && endMs <= keyspace.stampMs) {
     keyspace.expireEntry(keys, entry);
@@ -123,7 +130,10 @@ function removeDueElements(keyspace: Keyspace, keys: Keys, entry: number, limit:
   const collection = keyspace.collections.at(keys, entry);
   const names = collection.expiring?.removeDue(limit) ?? [];
   keyspace.counts.expiredElements += names.length;
-  keyspace.propagation?.onExpiredFields(keys, keys.blocks.name(entry), names);
+  const name = Buffer.from(keys.blocks.name(entry));
+  const { event } = elementExpiryOf(keys.type(entry));
+  keyspace.propagation?.onExpiredFields(keys, name, names);
   keyspace.collections.save(keys, collection);
+  if (names.length > 0) keyspace.addEventIn(keys, name, event);
   return names.length;
 }

@@ -14,6 +14,7 @@ import { FatalMachineError } from '../base/errors.js';
 import type { SlotRange } from '../base/slot-ranges.js';
 import type { KeyListeners, KeyObserver, Keys } from '../memory/keys.js';
 import type { KeyTouch } from '../memory/undo.js';
+import { elementExpiryOf } from './element-expiry.js';
 import type { RunningCapture } from './feed-hooks.js';
 import type { KeyFinder } from './key-finder.js';
 
@@ -23,7 +24,7 @@ export interface KeyChange {
   readonly name: Buffer;
   /** `expired`: removed because it was due, whatever the command. */
   readonly kind: 'created' | 'changed' | 'removed' | 'expired';
-  /** As in `KeyTouch`; `hexpired` of a hash that has expired with the last of its fields. */
+  /** As in `KeyTouch`; `hexpired` or `sexpired` of a key that has expired with its last element. */
   readonly event?: string;
 }
 
@@ -140,11 +141,11 @@ export class KeyChanges implements KeyListeners {
     };
   }
 
-  #changeOf({ keys, name, kind, expiresMs, event }: KeyTouch): KeyChange {
+  #changeOf({ keys, name, kind, expiresMs, storedType = 0, event }: KeyTouch): KeyChange {
     const { databases, stampMs } = this.#source;
     const change = { database: databases.all.indexOf(keys as Keys), name, kind };
-    const isWithFields = kind === 'expired' && (expiresMs === null || expiresMs > stampMs);
-    if (isWithFields) return { ...change, event: 'hexpired' };
+    const isWithElements = kind === 'expired' && (expiresMs === null || expiresMs > stampMs);
+    if (isWithElements) return { ...change, event: elementExpiryOf(storedType).event };
     return event === undefined ? change : { ...change, event };
   }
 

@@ -557,7 +557,12 @@ export class Keyspace extends KeyFinder {
 
   /** A keyspace event for a changed key, which follows those of the command's row. */
   addEvent(name: Buffer, event: string): void {
-    const touch = { keys: this.keys, name, kind: 'changed', expiresMs: null, event } as const;
+    this.addEventIn(this.keys, name, event);
+  }
+
+  /** @internal The same in any database. */
+  addEventIn(keys: Keys, name: Buffer, event: string): void {
+    const touch = { keys, name, kind: 'changed', expiresMs: null, event } as const;
     this.undo.push({ describe: () => touch, undo: () => {}, settle: () => {} });
   }
 

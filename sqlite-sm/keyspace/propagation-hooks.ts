@@ -14,8 +14,9 @@ export interface PropagationHooks {
    * arguments.
    */
   onRepeated(first: readonly Buffer[], value: Buffer, name: Buffer | undefined, reply: Reply): void;
-  /** With `fields`, it is the first piece of a hash from another group, and more may follow. */
+  /** With `fields`, it is the first piece of a collection from another group. More may follow. */
   onExpired(keys: Keys, name: Buffer, fields?: readonly Uint8Array[]): void;
+  /** Fields of a hash or members of a set, whose key still exists. */
   onExpiredFields(keys: Keys, name: Buffer, fields: readonly Uint8Array[]): void;
   /** The effects since the last call belong together. */
   endRecord(): void;

@@ -575,7 +575,14 @@ export class Keys {
 
   /** Also of a key that was removed, until the command is complete. */
   describe(entry: number, kind: KeyTouch['kind']): KeyTouch {
-    return { keys: this, name: this.blocks.name(entry), kind, expiresMs: this.expiresMs(entry) };
+    const name = this.blocks.name(entry);
+    return {
+      keys: this,
+      name,
+      kind,
+      expiresMs: this.expiresMs(entry),
+      storedType: this.type(entry),
+    };
   }
 
   /** Frees the memory of a removed key, or of an insertion that was undone. */

@@ -14,6 +14,8 @@ export interface KeyTouch {
   /** `expired`: removed because it was due, or all of its elements were. */
   readonly kind: 'created' | 'changed' | 'removed' | 'expired';
   readonly expiresMs: number | null;
+  /** Of the value. A step that only has an `event` leaves it out. */
+  readonly storedType?: number;
   /** An event besides those of the command: see `Collection.events`. */
   readonly event?: string;
 }

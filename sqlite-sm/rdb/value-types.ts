@@ -65,6 +65,12 @@ export const valueTypes = {
   earlyTimedHashListpack: ofCandidates + 23,
 } as const;
 
+/**
+ * A type that is only in payloads of Holt's DUMP, and that other servers refuse: a count, and each
+ * member of a set with its expiry time in 8 bytes, of which 0 means never.
+ */
+export const holtTimedSet = 200;
+
 /** Whether Redis 8.6 to 8.10 writes this version. Valkey gives their numbers other meanings. */
 export function isRedis8Version(version: number): boolean {
   return version > redis74Version && version <= redis810Version;

@@ -169,6 +169,8 @@ export class ScriptCalls {
     // MEMORY USAGE is a command of its own.
     if (isInternal) return undefined;
     const found = this.#context.commands.find(Buffer.from(`${container}|${second ?? ''}`));
+    // It needs the fieldsets of a connection.
+    if (found?.name === 'himport|set') return undefined;
     // Without that feature, scripts must find only the internal commands of older releases.
     const isNewer =
       found?.name.startsWith('holt|') && featuresAt(found.applyVersion ?? 1).moduleTypes;

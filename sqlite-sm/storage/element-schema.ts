@@ -6,6 +6,7 @@
 
 import { codeOf, isLongCode } from '../base/type-codes.js';
 import { featuresAt } from '../base/versions.js';
+import type { Database } from './database.js';
 
 export interface ElementTable {
   /** The code of the first type whose elements it has. */
@@ -22,6 +23,11 @@ export interface ElementTable {
   readonly name: string;
   readonly value?: string;
   readonly detail?: string;
+  /**
+   * The definition of a `detail` that is not part of `definition`. The column is added with the
+   * feature `memberExpiry`, so older files lack it, and it may stand before or behind `tail`.
+   */
+  readonly addedDetail?: string;
 }
 
 const ownTables: readonly ElementTable[] = [
@@ -58,6 +64,8 @@ const ownTables: readonly ElementTable[] = [
     table: 'set_members',
     collection: 'set_id',
     name: 'member',
+    detail: 'expires_ms',
+    addedDetail: 'expires_ms /* ms since 1970; NULL is never */ INTEGER',
     definition: `CREATE TABLE IF NOT EXISTS set_members (
   set_id INTEGER NOT NULL, -- what its row in keys has as value
   number INTEGER NOT NULL, -- the order in which the members came
@@ -129,8 +137,31 @@ export function elementTableOf(storedType: number): ElementTable | undefined {
   return isLongCode(storedType) ? sharedTable : tablesByCode[codeOf(storedType)];
 }
 
+/** The names of the columns of a table or view, in their order. */
+export function columnsIn(database: Database, table: string): string[] {
+  return database.prepareColumn<string>('SELECT name FROM pragma_table_info(?)').all(table);
+}
+
+/** The column for the detail, if this file has one. */
+function detailIn(database: Database, elements: ElementTable): string | undefined {
+  const { table, detail, addedDetail } = elements;
+  if (detail === undefined || addedDetail === undefined) return detail;
+  return columnsIn(database, table).includes(detail) ? detail : undefined;
+}
+
+/** For a query: the column for the detail, or `NULL`. */
+export function detailColumnIn(database: Database, elements: ElementTable): string {
+  return detailIn(database, elements) ?? 'NULL';
+}
+
+/** Whether the table has yet to get its `addedDetail`. */
+export function lacksDetail(database: Database, elements: ElementTable): boolean {
+  return detailIn(database, elements) !== elements.detail;
+}
+
 /** The columns for collection, number and name, and those that not every table has. */
-export function elementColumns(elements: ElementTable): string[] {
-  const { collection, name, value, detail } = elements;
+export function elementColumns(database: Database, elements: ElementTable): string[] {
+  const { collection, name, value } = elements;
+  const detail = detailIn(database, elements);
   return [collection, 'number', name, value, detail].filter((column) => column !== undefined);
 }

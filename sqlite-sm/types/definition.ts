@@ -63,7 +63,7 @@ export interface CollectionDefinition<Value extends Collection = Collection>
   extends TypeDefinition<Value> {
   readonly type: CollectionType<Value>;
   /** The lowest apply version at which another group can store these elements of a value. */
-  applyVersionOf(elements: readonly Element[]): number;
+  applyVersionOf(elements: readonly Element[], form: number): number;
   /** For a type with `Collection.patch`: the lowest apply version of a group that can take one. */
   readonly patchVersion?: number;
   /** Redis' number for the type in DEBUG DIGEST. */

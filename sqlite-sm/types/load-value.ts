@@ -6,7 +6,7 @@ import type { Keyspace } from '../keyspace/keyspace.js';
 import { keyMetadataOpcode, skipKeyMetadata } from '../rdb/key-metadata.js';
 import { readModuleType } from '../rdb/module-values.js';
 import { MalformedRdbError, UnsupportedRdbError } from '../rdb/rdb-errors.js';
-import { isRedis8Version, valueTypeOf, valueTypes } from '../rdb/value-types.js';
+import { holtTimedSet, isRedis8Version, valueTypeOf, valueTypes } from '../rdb/value-types.js';
 import type { TypeDefinition } from './definition.js';
 import { definitionOfModuleValue, definitions } from './registry.js';
 import { ValueReader } from './shared/value-reader.js';
@@ -54,7 +54,7 @@ function readType(reader: ValueReader, version: number): readonly [TypeDefinitio
     if (isRedis8Version(version))
       throw new UnsupportedRdbError('Values of modules are not supported');
   }
-  const type = valueTypeOf(byte, version);
+  const type = byte === holtTimedSet ? byte : valueTypeOf(byte, version);
   if (type === valueTypes.array) throw new UnsupportedRdbError('Arrays are not supported');
   const definition = byRdbType.get(type);
   if (definition === undefined) throw new MalformedRdbError('There is no such type of value');

@@ -83,6 +83,13 @@ export function collectionDefinitionOf(storedType: number): CollectionDefinition
   return definitionOf(storedType) as CollectionDefinition;
 }
 
+/** The lowest apply version that has this type and form, whatever its elements are. */
+export function applyVersionOfType(storedType: number): number {
+  if (storedType === stringType) return 1;
+  const definition = collectionDefinitionOf(storedType);
+  return definition.module?.applyVersion ?? definition.applyVersionOf([], formOf(storedType));
+}
+
 /** As TYPE prints it. */
 export function typeNameOf(storedType: number): string {
   return definitionOf(storedType).type.name;

@@ -118,6 +118,7 @@ export async function writeRdbFile(
   const sum = (name: keyof RecordCounts): number =>
     counts.reduce((total, each) => total + (each[name] ?? 0), 0);
   if (sum('untimedFields') > 0) lacks.push(untimedText(sum('untimedFields'), sum('untimedHashes')));
+  if (sum('untimedMembers') > 0) lacks.push(untimedMembersText(sum('untimedMembers')));
   if (sum('reducedStreams') > 0) lacks.push(reducedText(sum('reducedStreams')));
   for (const text of lacks) await add(fileNote(text));
   const end = fileEnd(checksum);
@@ -187,6 +188,13 @@ function untimedText(fields: number, hashes: number): string {
     `${counted(fields, 'field')} in ${counted(hashes, 'hash', 'hashes')} will not expire one by ` +
     'one, because Redis 7.2 has no times for fields. `holt export --for redis-7.4` and ' +
     '`--for valkey-9` keep the times'
+  );
+}
+
+function untimedMembersText(members: number): string {
+  return (
+    `${counted(members, 'member')} of sets will not expire one by one, because an export has no ` +
+    'times for members. A backup keeps them'
   );
 }
 

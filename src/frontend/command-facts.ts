@@ -41,6 +41,7 @@ export interface CommandFacts {
     | 'connection'
     | 'cluster'
     | 'generic'
+    | 'hash'
     | 'pubsub'
     | 'scripting'
     | 'search'

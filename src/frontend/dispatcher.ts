@@ -147,7 +147,7 @@ export class Dispatcher {
 
   /** Reads can skip `dispatch` if nothing but their number and their keys is of interest. */
   batchReads(connection: Connection, bytes: Buffer, length: number): BatchedReads | undefined {
-    if (this.#monitors.isWatched) return undefined;
+    if (this.#monitors.isWatched || this.#parts.statistics.keyProfile?.isActive()) return undefined;
     const { database } = connection.session;
     this.#reads[database] ??= new ReadBatcher(this.#parts, database);
     return this.#reads[database].add(connection, bytes, length);
@@ -256,7 +256,9 @@ export class Dispatcher {
     }
     if (this.#parts.holds.pause.affects(command)) return this.#outcomes.hold(connection, 'pause');
     if (data !== undefined) {
-      return this.#dispatchData(connection, data, [Buffer.from(data.name), ...args.slice(1)]);
+      const given = command.dataArguments?.(session, args) ?? args;
+      if ('kind' in given) return this.#outcomes.refuse(connection, given);
+      return this.#dispatchData(connection, data, given.with(0, Buffer.from(data.name)));
     }
     if (session.transaction !== undefined && isQueuedInMulti(command.name)) {
       return this.#transactions.queueServer(connection, session.transaction, command, args);
@@ -310,7 +312,7 @@ export class Dispatcher {
         return outcomes.redirect(connection, route);
       if (this.#paced.mustWait(connection, command, keys))
         return outcomes.hold(connection, 'backpressure');
-      this.#parts.statistics.hotKeys.see(session.selectedDatabase, keys);
+      outcomes.countKeys(connection, command, keys, args);
       return this.#transactions.queueData(connection, session.transaction, command, args);
     }
     if (keys.length === 0 && this.#policy.groups !== undefined && keyspaceReads.has(command.name)) {
@@ -328,8 +330,7 @@ export class Dispatcher {
     }
     if (this.#paced.mustWait(connection, command, keys))
       return outcomes.hold(connection, 'backpressure');
-    this.#parts.statistics.hotKeys.see(session.database, keys);
-    this.#accept(connection, command, route, args, keys.length > 0);
+    this.#accept(connection, command, route, args, keys);
     return true;
   }
 
@@ -395,17 +396,18 @@ export class Dispatcher {
     command: Command,
     { slot, isSlotOpen }: Extract<Route, { kind: 'here' }>,
     args: readonly Buffer[],
-    hasKeys: boolean,
+    keys: readonly Buffer[],
   ): void {
     const isLogged = command.isWrite || isBehindWrite(connection);
     const pending = this.#pend(connection, command, slot, args, isLogged);
     if (isSlotOpen === true && pending instanceof PendingRead) pending.isSlotOpen = true;
     this.#outcomes.timeLater(connection, pending, command);
     const awaited = this.#awaitedBy(command, args);
+    if (awaited === undefined) this.#outcomes.timeWait(connection, pending);
+    this.#outcomes.countKeys(connection, command, keys, args, pending);
     if (awaited !== undefined)
       return startBlocking(this.#pops!, connection, pending, command, args, awaited);
-    this.#outcomes.timeWait(connection, pending);
-    if (!hasKeys && isBulkCommand(command.name)) {
+    if (keys.length === 0 && isBulkCommand(command.name)) {
       auditBulkCommand(this.#parts.context, connection.session, pending, args);
       if (slot === crossGroupSlot) connection.barrier = pending;
     }
@@ -447,8 +449,7 @@ export class Dispatcher {
       if (route.kind !== 'here') return outcomes.redirect(connection, route);
     }
     if (this.#awaitsEarlier(connection, command, args)) return outcomes.hold(connection, 'order');
-    this.#parts.statistics.hotKeys.see(connection.session.database, keys);
-    this.#spread(connection, command, spread);
+    this.#spread(connection, command, spread, keys, args);
     return true;
   }
 
@@ -459,11 +460,18 @@ export class Dispatcher {
   }
 
   /** Sends each group its part. Nothing can happen in between, because all groups have capacity. */
-  #spread(connection: Connection, command: Command, { parts, gather }: SpreadCommand): void {
+  #spread(
+    connection: Connection,
+    command: Command,
+    { parts, gather }: SpreadCommand,
+    keys: readonly Buffer[],
+    wholeArgs: readonly Buffer[],
+  ): void {
     const isLogged = command.isWrite || isBehindWrite(connection);
     const whole = this.#pend(connection, command, parts[0]!.slot, noArguments, isLogged);
     this.#outcomes.timeLater(connection, whole, command);
     this.#outcomes.timeWait(connection, whole);
+    this.#outcomes.countKeys(connection, command, keys, wholeArgs, whole);
     if (isBulkCommand(command.name)) {
       auditBulkCommand(this.#parts.context, connection.session, whole, parts[0]!.args);
     }

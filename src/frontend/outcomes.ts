@@ -1,7 +1,7 @@
 // How a step of the dispatcher ends a command's checks: it refuses, holds or accepts the command.
 // A boolean result is that of `Dispatcher.dispatch`.
 
-import { isErrorReply, type Reply } from '../../resp/internal.js';
+import { encodedLength, isErrorReply, type Reply } from '../../resp/internal.js';
 import type { Route } from '../cluster/index.js';
 import { crossSlotReply, movedReply, type PendingCommand } from '../link/index.js';
 import type { CommandStatistics, Executed, Statistics } from '../statistics/index.js';
@@ -72,6 +72,27 @@ export class Outcomes {
   timeWait({ heldSince }: Connection, pending: PendingCommand): void {
     const held = heldSince === 0 ? 0 : this.#nowMicroseconds() - heldSince;
     pending.onAnswered = this.#statistics.requestTimes.begin(this.#nowMicroseconds, held);
+  }
+
+  /** Notes the keys of an accepted command. `pending` is undefined if the command is queued. */
+  countKeys(
+    { session }: Connection,
+    { name }: Executed,
+    keys: readonly Buffer[],
+    args: readonly Buffer[],
+    pending?: PendingCommand,
+  ): void {
+    const { hotKeys, keyProfile } = this.#statistics;
+    hotKeys.see(session.selectedDatabase, keys);
+    if (keys.length === 0 || !keyProfile?.isActive()) return;
+    const addBytes = keyProfile.add(name, session.selectedDatabase, keys);
+    addBytes(encodedLength(args));
+    if (pending === undefined) return;
+    const { onAnswered } = pending;
+    pending.onAnswered = () => {
+      onAnswered?.();
+      addBytes(encodedLength(pending.reply));
+    };
   }
 
   count({ session }: Connection, name: string, calls = 1): CommandStatistics {

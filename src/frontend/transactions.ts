@@ -93,6 +93,7 @@ export class Transactions {
     }
     const startedAt = this.#parts.nowMicroseconds();
     transaction.queueServer(args, command.search !== undefined);
+    command.onQueued?.(transaction, connection.session, args);
     if (isPausedAsWrite(command)) transaction.isPausedAsWrite = true;
     connection.spend(this.#parts.nowMicroseconds() - startedAt);
     transaction.database = this.#databaseAfter(args, transaction.database);

@@ -185,8 +185,8 @@ export class HttpPort {
   }
 
   /**
-   * A request does this, and its answer does not. Otherwise connections that were answered late, and
-   * are now idle, would outlast newer ones that still wait for their answers.
+   * A request does this, and its answer does not. Otherwise connections that were answered late,
+   * and are now idle, would outlast newer ones that still wait for their answers.
    */
   #putLast(visitor: Visitor): void {
     if (visitor.socket.destroyed) return;

@@ -1,9 +1,6 @@
 // The keys that the clients of a port use most, from a sample of their commands.
-//
-// A fixed number of keys is counted (Misra and Gries). When another one comes and the table is
-// full, all counts fall by its weight. So a key with more than a hundredth of the uses is never
-// lost, and its count is too low by a hundredth of all uses at most.
 
+import { FrequentItems } from './frequent-items.js';
 import { Sampler } from './sampler.js';
 
 export interface HotKey {
@@ -28,38 +25,13 @@ const nameBytesMax = 200;
 /** What is reported covers between one and two of these. */
 const windowMs = 5000;
 
-class Window {
-  /** By `database name`. Objects, so that a hundred counts can fall without a lookup each. */
-  readonly counts = new Map<string, { count: number }>();
-  total = 0;
+/** Its items are `database name`. */
+class Window extends FrequentItems {
   readonly beganMs: number;
 
   constructor(beganMs: number) {
+    super(countedMax);
     this.beganMs = beganMs;
-  }
-
-  add(id: string, weight: number): void {
-    const { counts } = this;
-    this.total += weight;
-    const known = counts.get(id);
-    if (known !== undefined) {
-      known.count += weight;
-      return;
-    }
-    const fall = counts.size < countedMax ? 0 : this.#makeSpace(weight);
-    if (weight > fall) counts.set(id, { count: weight - fall });
-  }
-
-  /** Returns by how much all counts have fallen. */
-  #makeSpace(weight: number): number {
-    const { counts } = this;
-    let fall = weight;
-    for (const { count } of counts.values()) fall = Math.min(fall, count);
-    counts.forEach((counted, id) => {
-      counted.count -= fall;
-      if (counted.count === 0) counts.delete(id);
-    });
-    return fall;
   }
 }
 

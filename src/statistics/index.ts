@@ -4,6 +4,7 @@ export { AccessLog } from './access-log.js';
 export { Durations, durationBoundsMs } from './durations.js';
 export { ExecutionTimes } from './execution-times.js';
 export { type HotKey, hottestOf, type KeyUses } from './hot-keys.js';
+export { KeyProfile, type ProfileOptions, type Ranking } from './key-profile.js';
 export { type LatencyEvent, LatencyMonitor } from './latency-monitor.js';
 export { Measurements } from './measurements.js';
 export { quoted } from './quoted.js';

@@ -2,6 +2,7 @@
 
 import { KeyspaceCounts } from '../../sqlite-sm/internal.js';
 import { HotKeys } from './hot-keys.js';
+import type { KeyProfile } from './key-profile.js';
 import { RequestTimes } from './request-times.js';
 import { SlotLoad } from './slot-load.js';
 import { TimeHistogram } from './time-histogram.js';
@@ -96,6 +97,8 @@ export class Statistics {
   resetCount = 0;
   readonly requestTimes = new RequestTimes();
   readonly hotKeys: HotKeys;
+  /** From HOTKEYS START to HOTKEYS RESET. */
+  keyProfile: KeyProfile | undefined;
   /** Commands a second over the last sample period. */
   opsPerSecond = 0;
   /** The same of bytes from clients, and to them. */

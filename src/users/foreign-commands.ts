@@ -6,7 +6,6 @@ const names = new Set(
   `
   arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset
   arnext arop arring arscan arseek arset
-  himport sexpire sexpireat sexpiretime spexpire spexpireat spexpiretime spttl sttl
   bless bless|clear bless|get bless|scan bless|set
   backup clusterscan pfdebug pfselftest sflush trimslots
   host: post stralgo
@@ -14,7 +13,6 @@ const names = new Set(
   cluster|cancelslotmigrations cluster|flushslot cluster|getslotmigrations cluster|migrateslots
   cluster|migration cluster|syncslots
   commandlog commandlog|get commandlog|help commandlog|len commandlog|reset
-  hotkeys hotkeys|get hotkeys|help hotkeys|reset hotkeys|start hotkeys|stop
   @array @cms @cuckoo @tdigest @timeseries @topk
   `
     .trim()

@@ -93,7 +93,7 @@ export function fill(form: Form, filling: Filling): Argument[] {
 
   const valueFor = ({ name, type }: Documented, at: number): Argument => {
     if (name === 'serialized-value') return payload;
-    if (/^num(keys|fields|ids)$/.test(name)) return `${repeats}`;
+    if (/^num(keys|fields|ids|members)$/.test(name)) return `${repeats}`;
     const { count } = shape;
     const index = { one: count - 1, all: ((count >> 1) + at) % count, missing: count + at }[extent];
     const value = values.get(name) ?? values.get(type);

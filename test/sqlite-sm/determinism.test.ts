@@ -32,7 +32,7 @@ import {
 import { randomCommand } from './random-commands.js';
 import { randomExpiringHashCommand } from './types/hash-commands.js';
 import { randomListCommand } from './types/list-commands.js';
-import { randomSetCommand } from './types/set-commands.js';
+import { randomExpiringSetCommand } from './types/set-commands.js';
 import { randomSortedSetCommand } from './types/sorted-set-commands.js';
 import { RandomStreamCommands } from './types/stream-commands.js';
 
@@ -265,7 +265,7 @@ describe('Two replicas whose commands are ended by their budget [slow]', () => {
         const command = random.pick([
           () => randomExpiringHashCommand(random, 'hash'),
           () => randomListCommand(random, 'list', ['list', 'a']),
-          () => randomSetCommand(random, ['set', 'b']),
+          () => randomExpiringSetCommand(random, ['set', 'b']),
           () => randomSortedSetCommand(random, ['zset', 'c']),
           () => streams.next(random, 'stream'),
         ])();

@@ -84,6 +84,23 @@ describe('Effects for followers', () => {
     assert.deepEqual(take(), ['HSET h f v']);
   });
 
+  it('has no times of set members, but deletes the members when they have expired', () => {
+    const { take } = follow(one());
+    run(one(), 'saddex s px 5 members 2 a b', 'sadd s c d', 'spexpire s 0 members 2 d none');
+    assert.deepEqual(take(), ['SADD s a b', 'sadd s c d', 'SREM s d']);
+    run(one(), 'copy s popped', 'copy s emptied');
+    take();
+    one().nowMs += 5;
+    run(one(), 'spop popped', 'smove emptied other c', 'holt|expire-due');
+    assert.deepEqual(take(), [
+      'SREM popped a b',
+      'SREM popped c',
+      'smove emptied other c',
+      'DEL emptied',
+      'SREM s a b',
+    ]);
+  });
+
   it('of the newest moves are older commands, which give the same values and expiry times', () => {
     const setup = ['rpush l 1 2 3 4', 'pexpire l 9000', 'zadd z 1 a 2 b inf c', 'zadd y 2 b'];
     for (const each of [one(), other()]) run(each, ...setup);

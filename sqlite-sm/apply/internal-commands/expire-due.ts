@@ -27,6 +27,6 @@ export const expireDueCommand = internalCommand({
   summary: 'Delete some of the keys that are due.',
   complexity: 'O(1)',
   run: expireDue,
-  // For a key that stays: some of its fields have expired.
-  keyEvents: ['hexpired'],
+  // `removeDue` adds the event of a key that stays, which depends on its type.
+  keyEvents: [],
 });

@@ -39,6 +39,7 @@ const classesOfEvents: ReadonlyMap<string, EventClass> = new Map([
   ['hexpired', 'h'],
   ['new', 'n'],
   ['persist', 'g'],
+  ['sexpired', 's'],
   ['sortstore', 'l'],
 ]);
 

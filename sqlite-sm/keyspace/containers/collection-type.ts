@@ -52,6 +52,11 @@ export interface Collection {
   /** Undefined when no element has ever had a time. */
   readonly expiring?: Expiring | undefined;
   /**
+   * @internal For a type whose elements can expire: when this one does. Null means never, and
+   * undefined that there is no such element.
+   */
+  expiryOf?(name: Uint8Array): number | null | undefined;
+  /**
    * Calls back with the elements in their order, from the first whose number is at least `from`,
    * until the callback returns false. Those that are due are among them. An element is valid until
    * the callback returns.

@@ -1,12 +1,13 @@
-// Keys and fields that expire while their slot is moving (keyspace/group-state/slot-moves.ts).
+// Keys and elements that expire while their slot is moving (keyspace/group-state/slot-moves.ts).
 //
 // Such a copy may be outdated: the slot's owner may have extended the key. So its expiry is sent
-// only if this group then serves the slot, and still lacks the key or field.
+// only if this group then serves the slot, and still lacks the key or element.
 
 import { Buffer } from 'node:buffer';
 import { slotOf } from '../../base/slot.js';
+import { stringType } from '../../base/type-codes.js';
+import { elementExpiryOf } from '../../keyspace/element-expiry.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
-import { hashType } from '../../types/hash/hash.js';
 import type { Word } from '../../types/shared/effects.js';
 
 interface Expired {
@@ -45,10 +46,13 @@ export class HiddenExpiries {
       const entry = keys.find(name);
       if (!ownedSlots.has(slotOf(db, name))) this.add(db, name, fields);
       else if (entry < 0) send(db, ['DEL', name]);
-      else if (fields.length > 0) {
-        const hash = collections.open(keys, entry, hashType, name);
-        const absent = fields.filter((field) => hash !== null && hash.get(field) === undefined);
-        if (absent.length > 0) send(db, ['HDEL', name, ...absent]);
+      else if (fields.length > 0 && keys.type(entry) !== stringType) {
+        collections.use(keys, entry);
+        const value = collections.at(keys, entry);
+        if (value.expiryOf === undefined) continue;
+        const absent = fields.filter((each) => value.expiryOf?.(each) === undefined);
+        const { deletion } = elementExpiryOf(keys.type(entry));
+        if (absent.length > 0) send(db, [deletion, name, ...absent]);
       }
     }
   }

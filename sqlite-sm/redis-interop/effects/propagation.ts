@@ -8,6 +8,7 @@ import { isErrorReply, type Reply } from '../../../resp/internal.js';
 import { idOfKey, type NamedKey } from '../../base/named-key.js';
 import { slotOf } from '../../base/slot.js';
 import type { ElementNote } from '../../keyspace/containers/collection-data.js';
+import { elementExpiryOf } from '../../keyspace/element-expiry.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { PropagationHooks } from '../../keyspace/propagation-hooks.js';
 import type { Keys } from '../../memory/keys.js';
@@ -123,7 +124,9 @@ export class Propagation implements PropagationHooks {
   }
 
   onExpiredFields(keys: Keys, name: Buffer, fields: readonly Uint8Array[]): void {
-    if (fields.length > 0) this.#expire(keys, name, fields, ['HDEL', name, ...fields]);
+    if (fields.length === 0) return;
+    const { deletion } = elementExpiryOf(keys.type(keys.find(name)));
+    this.#expire(keys, name, fields, [deletion, name, ...fields]);
   }
 
   #expire(keys: Keys, name: Buffer, fields: readonly Uint8Array[], deletion: Word[]): void {

@@ -14,7 +14,7 @@ import { ElementReader } from '../../storage/disk/element-reader.js';
 import { readLibraries } from '../../storage/disk/library-table.js';
 import { snapshotPath } from '../../storage/disk/snapshot.js';
 import { readSpaces } from '../../storage/disk/stored-state.js';
-import { elementTableOf } from '../../storage/element-schema.js';
+import { detailColumnIn, type ElementTable, elementTableOf } from '../../storage/element-schema.js';
 import { readMeta } from '../../storage/schema.js';
 import { dumpValue } from '../../types/dump-value.js';
 import { collectionDefinitionOf } from '../../types/registry.js';
@@ -167,14 +167,19 @@ export class SnapshotKeys {
   }
 
   #lastExpiry(type: number, number: number): number {
-    const { table, collection, detail } = elementTableOf(type)!;
-    if (detail !== 'expires_ms') return never;
-    const from = `FROM ${table} WHERE ${collection} = ?`;
-    this.#lastExpiries[type] ??= this.#database.prepareColumn(
-      `SELECT CASE WHEN NOT EXISTS (SELECT 1 ${from} AND ${detail} IS NULL)
-       THEN (SELECT max(${detail}) ${from}) END`,
-    );
+    const elements = elementTableOf(type)!;
+    if (elements.detail !== 'expires_ms') return never;
+    this.#lastExpiries[type] ??= this.#prepareLastExpiry(elements);
     return this.#lastExpiries[type].get(number, number) ?? never;
+  }
+
+  #prepareLastExpiry(elements: ElementTable): RowStatement<number | null> {
+    const time = detailColumnIn(this.#database, elements);
+    const from = `FROM ${elements.table} WHERE ${elements.collection} = ?`;
+    return this.#database.prepareColumn(
+      `SELECT CASE WHEN NOT EXISTS (SELECT 1 ${from} AND ${time} IS NULL)
+       THEN (SELECT max(${time}) ${from}) END`,
+    );
   }
 }
 

@@ -13,6 +13,7 @@ import {
   unpackReply,
 } from '../../../resp/internal.js';
 import { type Element, makeElement, type NumberRange } from '../../base/element.js';
+import { formOf } from '../../base/type-codes.js';
 import { applyVersionMax } from '../../base/versions.js';
 import type { Expiry } from '../../memory/entries.js';
 import type { Keys } from '../../memory/keys.js';
@@ -92,7 +93,8 @@ export function applyVersionOfPieces(pieces: readonly KeyPiece[]): number {
     if (!('elements' in piece)) continue;
     const definition = collectionDefinitionOf(piece.head.type);
     if (piece.kind === 'patch') version = Math.max(version, definition.patchVersion ?? Infinity);
-    version = Math.max(version, definition.applyVersionOf(piece.elements));
+    const form = formOf(piece.head.type);
+    version = Math.max(version, definition.applyVersionOf(piece.elements, form));
   }
   return version;
 }

@@ -69,7 +69,7 @@ function release(keyspace: Keyspace, args: readonly Buffer[]): Reply {
 function putKeys(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const { capture } = keyspace.changes;
   for (const { event, database, name } of capture ? readEvents(args[2] as Buffer) : []) {
-    if (event === 'expired' || event === 'hexpired') capture!.expectExpiry(database, name);
+    if (event.endsWith('expired')) capture!.expectExpiry(database, name);
   }
   putContents(keyspace, args[1] as Buffer);
   return 1;

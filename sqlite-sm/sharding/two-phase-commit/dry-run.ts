@@ -24,7 +24,7 @@ import type { SlotLock } from '../../keyspace/group-state/two-phase-state.js';
 import { meetsCondition } from '../../keyspace/key-conditions.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { isLocalFailure } from '../../storage/error-kinds.js';
-import { definitionOf } from '../../types/registry.js';
+import { applyVersionOfType } from '../../types/registry.js';
 import { ContentPacker, contentBytesMax, TooMuchContentError } from './contents.js';
 
 /**
@@ -206,9 +206,8 @@ class RunningDryRun {
     const { keyspace } = this.#options;
     if (keyspace.findLive(name) >= 0) keyspace.touch(name);
     const entry = keyspace.keys.find(name);
-    const module = entry < 0 ? undefined : definitionOf(keyspace.keys.type(entry)).module;
-    if (module && module.applyVersion > this.#options.coordinatorVersion)
-      throw new NewerTypeError();
+    const version = entry < 0 ? 1 : applyVersionOfType(keyspace.keys.type(entry));
+    if (version > this.#options.coordinatorVersion) throw new NewerTypeError();
     this.contents.add({ db, name });
   }
 

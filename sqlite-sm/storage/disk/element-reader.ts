@@ -4,7 +4,7 @@ import { Buffer } from 'node:buffer';
 import type { ElementRange } from '../../base/cold-data.js';
 import { type Element, makeElement } from '../../base/element.js';
 import type { Database, RowStatement } from '../database.js';
-import { elementTableOf } from '../element-schema.js';
+import { detailColumnIn, elementTableOf, lacksDetail } from '../element-schema.js';
 import { packElements } from './element-pack.js';
 import { EntryReader } from './entry-reader.js';
 import { damaged } from './page-file.js';
@@ -55,14 +55,17 @@ export class ElementReader {
 
   #statementOf(typeCode: number): RowStatement<Row> {
     const elements = elementTableOf(typeCode)!;
-    const statement =
-      this.#statements[elements.code] ??
-      this.#database.prepareRow<Row>(
-        `SELECT number, ${elements.name}, ${elements.value ?? 'NULL'}, ${elements.detail ?? 'NULL'}
-       FROM ${elements.table}
-       WHERE ${elements.collection} = ? AND number >= ? AND number < ? ORDER BY number`,
-      );
-    this.#statements[elements.code] = statement;
+    const known = this.#statements[elements.code];
+    if (known !== undefined) return known;
+    const database = this.#database;
+    // Asked first: the writer may add the column at any moment, and then it has to be read.
+    const isFinal = !lacksDetail(database, elements);
+    const { table, collection, name, value = 'NULL' } = elements;
+    const statement = database.prepareRow<Row>(
+      `SELECT number, ${name}, ${value}, ${detailColumnIn(database, elements)} FROM ${table}
+       WHERE ${collection} = ? AND number >= ? AND number < ? ORDER BY number`,
+    );
+    if (isFinal) this.#statements[elements.code] = statement;
     return statement;
   }
 }

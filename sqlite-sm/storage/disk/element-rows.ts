@@ -3,8 +3,7 @@
 
 import type { MachineFile } from '../../base/effects.js';
 import type { Database } from '../database.js';
-import type { ElementTable } from '../element-schema.js';
-import { elementColumns } from '../element-schema.js';
+import { columnsIn, type ElementTable } from '../element-schema.js';
 import { ElementTails, rowTableOf } from './element-tails.js';
 import { IndexCells } from './index-cells.js';
 import { damaged, PageFile } from './page-file.js';
@@ -14,7 +13,7 @@ import { putElementKind, rowByteLength } from './row-codec.js';
 import type { RowPacker } from './row-packer.js';
 import type { PageRows } from './row-reader.js';
 
-/** As `elementColumns` has them. A value comes next, and then the detail. */
+/** The first columns of every table. A value, if there is one, comes next. */
 const collectionColumn = 0;
 const numberColumn = 1;
 const nameColumn = 2;
@@ -41,17 +40,21 @@ export class ElementRows implements PageRows {
     const pages = new PageFile(file, database.pageCount);
     this.#payload = new Payload(pages, indexLocalBytesMax);
     this.#tables = tables.map((elements) => {
-      const { value, detail } = elements;
-      const { length } = elementColumns(elements);
-      const tails = ElementTails.open(database, elements);
+      const { value, detail, addedDetail } = elements;
+      const rowTable = rowTableOf(database, elements);
+      const columns = columnsIn(database, rowTable);
+      const positionOf = (column: string | undefined) => Math.max(0, columns.indexOf(column ?? ''));
+      // Rows that are older than an added column end before it.
+      const added = ['tail', addedDetail && detail];
+      const firstCount = columns.filter((column) => !added.includes(column)).length;
       return {
         code: elements.code,
-        cells: new IndexCells(pages, database.rootPage(rowTableOf(database, elements))),
-        record: new RecordHead(tails === undefined ? length : length + 1, length),
-        valueColumn: value === undefined ? 0 : nameColumn + 1,
-        detailColumn: detail === undefined ? 0 : length - 1,
-        tailColumn: tails === undefined ? 0 : length,
-        tails,
+        cells: new IndexCells(pages, database.rootPage(rowTable)),
+        record: new RecordHead(columns.length, firstCount),
+        valueColumn: positionOf(value),
+        detailColumn: positionOf(detail),
+        tailColumn: positionOf('tail'),
+        tails: ElementTails.open(database, elements),
       };
     });
   }

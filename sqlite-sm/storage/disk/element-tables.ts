@@ -15,10 +15,15 @@ import type { Buffer } from 'node:buffer';
 import { viewOf } from '../../../resp/internal.js';
 import { featuresAt } from '../../base/versions.js';
 import type { Database } from '../database.js';
-import { type ElementTable, elementTableOf, elementTablesAt } from '../element-schema.js';
+import {
+  type ElementTable,
+  elementTableOf,
+  elementTablesAt,
+  lacksDetail,
+} from '../element-schema.js';
 import { unpackRange } from './cold-range-rows.js';
 import { ColdRangeTable } from './cold-range-table.js';
-import { addTails } from './element-tails.js';
+import { addDetail, addTails } from './element-tails.js';
 import { ElementWriter, needsTail, type PackedElement } from './element-writer.js';
 import {
   coldRangeKind,
@@ -56,6 +61,7 @@ export class ElementTables {
   tables: readonly ElementTable[] = [];
   readonly #writers = new Map<ElementTable | undefined, ElementWriter>();
   #mayAddTails = false;
+  #hasAddedDetails = false;
   #slices: Buffer[] = [];
   #byteLength = 0;
   #listBytes = 0;
@@ -82,11 +88,14 @@ export class ElementTables {
     if (featuresAt(applyVersion).coldStorage)
       this.#coldRanges ??= new ColdRangeTable(this.#database);
     const tables = elementTablesAt(applyVersion);
-    if (tables.length <= this.tables.length) return;
+    const addsDetails = featuresAt(applyVersion).memberExpiry && !this.#hasAddedDetails;
+    if (tables.length <= this.tables.length && !addsDetails) return;
+    this.#hasAddedDetails ||= addsDetails;
     const database = this.#database;
     database.execute(deadCollectionsTable);
     for (const table of tables) {
       database.execute(table.definition);
+      if (addsDetails && lacksDetail(database, table)) addDetail(database, table);
       this.#writers.set(table, new ElementWriter(database, table));
     }
     this.tables = tables;

@@ -7,6 +7,7 @@
 //
 // A table gets this form with its first long element. Its existing rows stay valid as they are.
 
+import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import type { Database, RowStatement, WriteStatement } from '../database.js';
 import { type ElementTable, elementColumns } from '../element-schema.js';
@@ -41,14 +42,8 @@ export function rowTableOf(database: Database, elements: ElementTable): string {
 
 /** Changes no row, so it takes the same time for any number of elements. */
 export function addTails(database: Database, elements: ElementTable): void {
-  const { table, name, value } = elements;
-  const whole = (column: string, condition = ''): string =>
-    `CASE WHEN tail IS NULL${condition} THEN ${column}
-    ELSE CAST(${column} || ${tailOf(table)} AS BLOB) END AS ${column}`;
-  const columns = elementColumns(elements).map((column) => {
-    if (column === value) return whole(value, ` OR ${value} = x''`);
-    return column === name ? whole(name, value && ` OR ${value} != x''`) : column;
-  });
+  const { table } = elements;
+  const view = viewDefinition(elements, elementColumns(database, elements));
   database.execute(`
 ALTER TABLE ${table} RENAME TO ${table}_rows;
 ALTER TABLE ${table}_rows ADD tail /* its tail_id, if the element is long */ INTEGER;
@@ -56,9 +51,30 @@ CREATE TABLE ${table}_tails ( -- the view ${table} has the whole elements
   tail_id INTEGER PRIMARY KEY,
   bytes BLOB NOT NULL -- the end of an element
 );
-CREATE VIEW ${table} AS SELECT
-  ${columns.join(',\n  ')}
-FROM ${table}_rows`);
+${view}`);
+}
+
+/** Adds the `addedDetail` of a table in either form. It changes no row either. */
+export function addDetail(database: Database, elements: ElementTable): void {
+  const { table, detail, addedDetail } = elements;
+  assert(detail !== undefined && addedDetail !== undefined, `${table} has no column to add`);
+  const columns = [...elementColumns(database, elements), detail];
+  database.execute(`ALTER TABLE ${rowTableOf(database, elements)} ADD ${addedDetail}`);
+  if (!hasTails(database, elements)) return;
+  database.execute(`DROP VIEW ${table}; ${viewDefinition(elements, columns)}`);
+}
+
+function viewDefinition({ table, name, value }: ElementTable, columns: readonly string[]): string {
+  const whole = (column: string, condition = ''): string =>
+    `CASE WHEN tail IS NULL${condition} THEN ${column}
+    ELSE CAST(${column} || ${tailOf(table)} AS BLOB) END AS ${column}`;
+  const selected = columns.map((column) => {
+    if (column === value) return whole(value, ` OR ${value} = x''`);
+    return column === name ? whole(name, value && ` OR ${value} != x''`) : column;
+  });
+  return `CREATE VIEW ${table} AS SELECT
+  ${selected.join(',\n  ')}
+FROM ${table}_rows`;
 }
 
 function tailOf(table: string): string {
@@ -114,9 +130,10 @@ export class ElementTails {
       `INSERT INTO ${tails} SELECT new_id, bytes
        FROM (SELECT tail, ${newId} AS new_id ${rows}) CROSS JOIN ${tails} ON tail_id = tail`,
     );
+    const columns = elementColumns(database, elements);
     this.#copyRows = database.prepareWrite(
-      `INSERT INTO ${table}_rows
-       SELECT ?, ${elementColumns(elements).slice(1)}, iif(tail IS NULL, NULL, ${newId}) ${rows}`,
+      `INSERT INTO ${table}_rows (${columns}, tail)
+       SELECT ?, ${columns.slice(1)}, iif(tail IS NULL, NULL, ${newId}) ${rows}`,
     );
   }
 

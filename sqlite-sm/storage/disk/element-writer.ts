@@ -28,6 +28,7 @@ export function needsTail({ slice: { fields }, offset }: PackedElement): boolean
 
 export class ElementWriter {
   readonly #elements: ElementTable;
+  readonly #hasDetail: boolean;
   readonly #tails: ElementTails | undefined;
   readonly #put: WriteStatement;
   readonly #putSeries: WriteStatement;
@@ -40,7 +41,8 @@ export class ElementWriter {
     this.#elements = elements;
     this.#tails = ElementTails.open(database, elements);
     const table = rowTableOf(database, elements);
-    const columns = [...elementColumns(elements), ...(this.hasTails ? ['tail'] : [])];
+    const columns = [...elementColumns(database, elements), ...(this.hasTails ? ['tail'] : [])];
+    this.#hasDetail = columns.some((column) => column === elements.detail);
     const contents = columns.slice(2);
     const into = `INTO ${table} (${columns})`;
     const from = `FROM ${table} WHERE ${elements.collection} = ?`;
@@ -116,7 +118,7 @@ export class ElementWriter {
     const nameEnd = Math.min(start + nameLength, end);
     values.push(viewOf(memory, start, nameEnd - start));
     if (this.#elements.value !== undefined) values.push(viewOf(memory, nameEnd, end - nameEnd));
-    if (this.#elements.detail !== undefined) {
+    if (this.#hasDetail) {
       const detail = fields.getFloat64(offset + 40, true);
       values.push(Number.isNaN(detail) ? null : detail);
     }

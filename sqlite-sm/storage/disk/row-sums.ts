@@ -2,7 +2,7 @@
 
 import { crc32 } from 'node:zlib';
 import type { Database, RowStatement } from '../database.js';
-import { type ElementTable, elementTableOf } from '../element-schema.js';
+import { detailColumnIn, type ElementTable, elementTableOf } from '../element-schema.js';
 import { addToSum } from './key-sums.js';
 
 /** A key, and a range of its elements. */
@@ -60,7 +60,8 @@ export function sumStoredRows(database: Database, ranges: readonly RowRange[]): 
 }
 
 function prepareElements(database: Database, elements: ElementTable): RowStatement<ElementRow> {
-  const { table, collection, name, value = 'NULL', detail = 'NULL' } = elements;
+  const { table, collection, name, value = 'NULL' } = elements;
+  const detail = detailColumnIn(database, elements);
   return database.prepareRow(
     `SELECT ${name}, ${value}, ${detail} FROM ${table} WHERE ${collection} = ? AND number >= ?
      ORDER BY number LIMIT ?`,

@@ -8,12 +8,13 @@ import type { CollectionData, ElementNote } from '../../keyspace/containers/coll
 import type {
   Collection,
   CollectionType,
-  Expiring,
   Size,
 } from '../../keyspace/containers/collection-type.js';
 import { NamedElements, walkCounted } from '../../keyspace/containers/named-elements.js';
 import * as parts from '../../keyspace/containers/named-parts.js';
 import type { PackedLayout } from '../../keyspace/containers/packed-elements.js';
+import type { TimedCollection } from '../shared/expiry-commands.js';
+import { isLive, TimedElements } from '../shared/timed-elements.js';
 
 /**
  * Redis' `hash-max-listpack-entries` and `hash-max-listpack-value`. A hash that was larger once
@@ -30,9 +31,6 @@ const hashtableForm = 1;
  */
 const timedForm = 2;
 
-/** Counting the fields and finding the first to expire also pass all times. */
-const timedPasses = 3;
-
 const layout: PackedLayout = { hasValues: true, isPageable: true };
 
 export const hashType: CollectionType<Hash> = {
@@ -46,12 +44,10 @@ export interface FieldNote extends ElementNote {
   readonly field: Uint8Array;
 }
 
-export class Hash implements Collection, Expiring {
+export class Hash implements TimedCollection {
   readonly data: CollectionData;
   readonly #fields: NamedElements;
-  /** For `at`. */
-  #ranksOfLive: readonly number[] | undefined;
-  #chargedCommand = -1;
+  #timed: TimedElements | undefined;
 
   constructor(data: CollectionData) {
     this.data = data;
@@ -59,8 +55,7 @@ export class Hash implements Collection, Expiring {
   }
 
   get count(): number {
-    const { count } = this.#fields;
-    return this.#isTimed() ? count - this.dueCount : count;
+    return this.#fields.count - (this.expiring?.dueCount ?? 0);
   }
 
   /** A view until the next change. */
@@ -76,7 +71,7 @@ export class Hash implements Collection, Expiring {
   /** When the field expires: null is never. Undefined when there is no such field. */
   expiryOf(field: Uint8Array): number | null | undefined {
     if (!this.#find(field)) return undefined;
-    return this.#isTimed() ? (this.#fields.detail ?? null) : null;
+    return this.expiring === undefined ? null : (this.#fields.detail ?? null);
   }
 
   /** Returns whether the field is new. Without `expiresMs` it stays for ever. */
@@ -89,7 +84,7 @@ export class Hash implements Collection, Expiring {
   /** As `set`, but the field keeps the time that it has. */
   setValue(field: Uint8Array, value: Uint8Array): boolean {
     const isNew = !this.#findPlace(field);
-    const expiresMs = this.#isTimed() && !isNew ? this.#fields.detail : undefined;
+    const expiresMs = this.expiring !== undefined && !isNew ? this.#fields.detail : undefined;
     this.#put(field, value, expiresMs, isNew);
     return isNew;
   }
@@ -118,10 +113,7 @@ export class Hash implements Collection, Expiring {
 
   /** The field with this rank, from 0, below `count`; views until the next change. For reads. */
   at(rank: number): Element {
-    this.chargeTimes();
-    if (this.#isTimed()) this.#fields.chargePasses(timedPasses);
-    if (this.#isTimed()) this.#ranksOfLive ??= this.#findRanksOfLive();
-    return this.#fields.at(this.#ranksOfLive?.[rank] ?? rank);
+    return (this.expiring ?? this.#fields).at(rank);
   }
 
   /** HSCAN returns all fields at once, as in Redis. */
@@ -136,15 +128,12 @@ export class Hash implements Collection, Expiring {
   /** All fields that are there for commands. */
   visit(onField: OnStored): void {
     this.data.owner.budget.visit(this.#fields.count);
-    if (!this.#isTimed()) return this.#fields.visit(onField);
-    this.#fields.visit((bytes, start, valueStart, end, detail) => {
-      if (this.isLive({ detail })) onField(bytes, start, valueStart, end, detail);
-    });
+    (this.expiring ?? this.#fields).visit(onField);
   }
 
   /** Whether a field that `walk` has found is there for commands. */
   isLive({ detail }: Pick<Element, 'detail'>): boolean {
-    return detail === undefined || !this.data.owner.isDue(detail);
+    return isLive(this.data, detail);
   }
 
   measure(): Size {
@@ -175,84 +164,22 @@ export class Hash implements Collection, Expiring {
     parts.patch(this.#fields, this.data, removed, elements);
   }
 
-  // ---------------------------------------------------------------------------- times
-
-  get expiring(): Expiring | undefined {
-    return this.#isTimed() ? this : undefined;
-  }
-
-  get firstDueMs(): number | undefined {
-    return this.#fields.firstDetail;
-  }
-
-  get lastDueMs(): number | undefined {
-    const { lastDetail } = this.#fields;
-    this.chargeTimes();
-    return lastDetail;
-  }
-
-  get dueCount(): number {
-    const { owner } = this.data;
-    return this.#fields.countBefore((detail) => owner.isDue(detail));
-  }
-
-  removeDue(limit: number): Buffer[] {
-    const { owner } = this.data;
-    const names = this.#fields.namesBefore((detail) => owner.isDue(detail), limit);
-    for (const name of names) {
-      this.#fields.find(name);
-      this.#remove(name);
-    }
-    return names;
-  }
-
-  /** A command pays once for reading the times of all fields. */
-  chargeTimes(): void {
-    const { budget, undo } = this.data.owner;
-    if (!this.#isTimed() || this.#chargedCommand === undo.commandNumber) return;
-    this.#chargedCommand = undo.commandNumber;
-    const { timedFieldPasses } = budget.prices;
-    if (timedFieldPasses > 0) this.#fields.chargePasses(timedFieldPasses);
-  }
-
-  #isTimed(): boolean {
-    return (this.data.form & timedForm) !== 0;
-  }
-
-  /** Empty when all fields are there. */
-  #findRanksOfLive(): number[] {
-    const ranks: number[] = [];
-    if (this.dueCount === 0) return ranks;
-    let rank = 0;
-    this.walk(Number.NEGATIVE_INFINITY, (element) => {
-      if (this.isLive(element)) ranks.push(rank);
-      rank++;
-      return true;
-    });
-    return ranks;
+  /** Undefined unless a field has ever had a time. */
+  get expiring(): TimedElements | undefined {
+    if ((this.data.form & timedForm) === 0) return undefined;
+    this.#timed ??= new TimedElements(this.data, this.#fields, (field) => this.#remove(field));
+    return this.#timed;
   }
 
   // ---------------------------------------------------------------------------- inside
 
   #find(field: Uint8Array): boolean {
-    if (this.#isTimed()) {
-      this.chargeTimes();
-      this.#fields.chargePasses(timedPasses);
-    }
-    if (!this.#fields.search(field)) return false;
-    if (!this.#isTimed()) return true;
-    const { detail } = this.#fields;
-    return detail === undefined || !this.data.owner.isDue(detail);
+    return this.expiring?.search(field) ?? this.#fields.search(field);
   }
 
-  /** As `#find`, before `#put`. An expired field is removed, so that the new one is added last. */
+  /** As `#find`, before `#put`. */
   #findPlace(field: Uint8Array): boolean {
-    if (this.#find(field)) return true;
-    if (this.#isTimed() && this.#fields.find(field)) {
-      this.#remove(field);
-      this.#fields.find(field);
-    }
-    return false;
+    return this.expiring?.searchPlace(field) ?? this.#fields.search(field);
   }
 
   /** Writes to the field that was found just now, or to a new one. */

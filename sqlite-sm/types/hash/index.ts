@@ -6,9 +6,10 @@ import type { CollectionDefinition } from '../definition.js';
 import { coldMembers, memberReads } from '../shared/cold-members.js';
 import { unorderedParts } from '../shared/compared-parts.js';
 import { Digest, sha1 } from '../shared/digest.js';
-import { pagesOf, type Rebuild, rebuildByAdding } from '../shared/rebuild.js';
+import { type Rebuild, rebuildByAdding, timesByExpiring } from '../shared/rebuild.js';
 import { hashExpiryCommands } from './commands/expiry.js';
 import { hashFieldCommands } from './commands/fields.js';
+import { hashImportCommands } from './commands/import.js';
 import { hashVariantCommands } from './commands/variants.js';
 import { hashWalkCommands } from './commands/walks.js';
 import { hashEffectRules, replicateHash } from './effects.js';
@@ -26,6 +27,7 @@ export const hashDefinition: CollectionDefinition<Hash> = {
     ...hashWalkCommands,
     ...hashExpiryCommands,
     ...hashVariantCommands,
+    ...hashImportCommands,
   ],
   applyVersionOf: () => featureVersions.collections,
   patchVersion: featureVersions.coldMembers,
@@ -55,13 +57,6 @@ export const hashDefinition: CollectionDefinition<Hash> = {
 function rebuildHash(hash: Hash): Rebuild {
   return {
     ...rebuildByAdding(hash, ['HSET', 'HLEN'], ({ name, value }) => [name, value!]),
-    *fieldTimes(key) {
-      if (hash.expiring === undefined) return;
-      for (const page of pagesOf(hash)) {
-        yield page
-          .filter(({ detail }) => detail !== undefined)
-          .map(({ name, detail }) => ['HPEXPIREAT', key, String(detail), 'FIELDS', '1', name]);
-      }
-    },
+    fieldTimes: timesByExpiring(hash, 'HPEXPIREAT', 'FIELDS'),
   };
 }

@@ -6,7 +6,7 @@ import type { Work } from '../../base/work.js';
 import type { RdbFormat } from '../../rdb/file-parts.js';
 import type { RdbWriter } from '../../rdb/writer.js';
 import type { Database, RowStatement } from '../../storage/database.js';
-import { elementColumns, elementTableOf } from '../../storage/element-schema.js';
+import { detailColumnIn, elementTableOf } from '../../storage/element-schema.js';
 
 export interface ExportSource {
   readonly database: Database;
@@ -38,6 +38,8 @@ export interface RecordCounts {
   /** Fields that expire, and that the format has without their times; the hashes with such. */
   untimedFields: number;
   untimedHashes: number;
+  /** Members of sets that expire, and are written without their times. Left out: none. */
+  untimedMembers?: number;
   /** See `StoredStream.isReduced`. Left out: none. */
   reducedStreams?: number;
 }
@@ -49,10 +51,11 @@ export class StoredElements<Row extends readonly unknown[]> {
 
   constructor(database: Database, typeCode: number) {
     const elements = elementTableOf(typeCode)!;
-    const [collection, number, ...columns] = elementColumns(elements);
+    const { collection, name, value, detail } = elements;
+    const columns = [name, value, detail && detailColumnIn(database, elements)].filter(Boolean);
     const from = `FROM ${elements.table} WHERE ${collection} = ?`;
     this.#count = database.prepareColumn(`SELECT count(*) ${from}`);
-    this.#rows = database.prepareRow(`SELECT ${columns.join(', ')} ${from} ORDER BY ${number}`);
+    this.#rows = database.prepareRow(`SELECT ${columns.join(', ')} ${from} ORDER BY number`);
   }
 
   count(collection: number): number {

@@ -18,7 +18,7 @@ export interface Rebuild {
   readonly length: number;
   /** The key must not exist. */
   elements(key: Buffer): Iterable<Piece>;
-  /** After `elements`. Times that have passed delete their fields. */
+  /** After `elements`. Times that have passed delete their fields or members. */
   fieldTimes(key: Buffer): Iterable<Piece>;
 }
 
@@ -35,6 +35,22 @@ export function rebuildByAdding(
       for (const page of pagesOf(value)) yield [[addCommand, key, ...page.flatMap(wordsOf)]];
     },
     fieldTimes: () => [],
+  };
+}
+
+/** `Rebuild.fieldTimes` with a command such as `HPEXPIREAT key time FIELDS 1 name`. */
+export function timesByExpiring(
+  value: Collection,
+  command: string,
+  listWord: string,
+): Rebuild['fieldTimes'] {
+  return function* (key) {
+    if (value.expiring === undefined) return;
+    for (const page of pagesOf(value)) {
+      yield page
+        .filter(({ detail }) => detail !== undefined)
+        .map(({ name, detail }) => [command, key, String(detail), listWord, '1', name]);
+    }
   };
 }
 

@@ -6,7 +6,9 @@ import { clusterCommands } from './cluster.js';
 import { connectionCommands } from './connection.js';
 import { debugCommand } from './debug.js';
 import { functionCommand } from './function.js';
+import { himportCommand } from './himport.js';
 import { holtCommand } from './holt.js';
+import { hotkeysCommand } from './hotkeys.js';
 import { introspectionCommand } from './introspection.js';
 import { latencyCommand } from './latency.js';
 import { memoryCommand } from './memory.js';
@@ -35,7 +37,9 @@ export const serverCommands: readonly ServerCommand[] = [
   clientCommand,
   debugCommand,
   functionCommand,
+  himportCommand,
   holtCommand,
+  hotkeysCommand,
   latencyCommand,
   memoryCommand,
   ...persistenceCommands,

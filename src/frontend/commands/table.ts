@@ -1,9 +1,10 @@
 // Server commands: those that need no data.
 
-import type { Reply } from '../../../resp/internal.js';
+import type { ErrorReply, Reply } from '../../../resp/internal.js';
 import type { Command, Work } from '../../../sqlite-sm/internal.js';
 import type { CommandFacts, SubcommandFacts } from '../command-facts.js';
 import type { Session } from '../connection/session.js';
+import type { Transaction } from '../connection/transaction.js';
 import type { ServerContext } from '../server-context.js';
 
 export interface AwaitedKeys {
@@ -92,6 +93,10 @@ export interface ServerCommand extends CommandFacts {
   readonly findData?:
     | ((args: readonly Buffer[], context: ServerContext, session: Session) => Command | undefined)
     | undefined;
+  /** For such a subcommand, if its data command needs other arguments than the client has sent. */
+  readonly dataArguments?: (session: Session, args: Buffer[]) => Buffer[] | ErrorReply;
+  /** Called when it is queued, if it changes the meaning of the commands queued after it. */
+  readonly onQueued?: (transaction: Transaction, session: Session, args: readonly Buffer[]) => void;
 }
 
 /** Makes columns optional, in each member of a union. */

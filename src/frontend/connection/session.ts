@@ -7,6 +7,7 @@ import type { KnownUser } from '../../users/index.js';
 import type { ByteStream } from '../rdb-transfer.js';
 import type { ClientSubscriptions } from './client-subscriptions.js';
 import type { ClientTracking } from './client-tracking.js';
+import type { Fieldsets } from './fieldsets.js';
 import type { SharedReply } from './shared-reply.js';
 import type { Transaction } from './transaction.js';
 import { WatchedKeys } from './watched-keys.js';
@@ -82,6 +83,8 @@ export class Session implements Caller {
   /** CLUSTER SETSLOT … MIGRATING: the slot that it is about to move. */
   givenSlot: number | undefined;
   syncWishes: SyncWishes | undefined;
+  /** HIMPORT PREPARE; undefined until the client uses it. */
+  fieldsets: Fieldsets | undefined;
   /** The channels and patterns that it listens to; undefined when there are none. */
   subscriptions: ClientSubscriptions | undefined;
   /** CLIENT TRACKING; undefined when it is off. */
@@ -182,6 +185,7 @@ export class Session implements Caller {
     this.isMonitor = false;
     this.silentReplies = 0;
     this.syncWishes = undefined;
+    this.fieldsets = undefined;
     this.endTransaction();
   }
 

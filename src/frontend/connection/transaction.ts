@@ -25,6 +25,7 @@ import {
   writeKind,
 } from '../../../sqlite-sm/internal.js';
 import { concernsAllKeys, isOfKeyspace } from '../../link/index.js';
+import type { Fieldsets } from './fieldsets.js';
 
 /** Commands that run inside MULTI instead of being queued. */
 const immediate: ReadonlySet<string> = new Set([
@@ -55,6 +56,8 @@ const plainReadsMax = { all: 1000, slow: 64 };
 export class Transaction {
   /** The database of the next command: each SELECT that is queued changes it. */
   database: number;
+  /** Those of its client after the queued HIMPORT commands. Undefined if there are none. */
+  fieldsets: Fieldsets | undefined;
   /** Its server commands that read indexes. */
   readonly searches: { readonly db: number; readonly args: ServerCall }[] = [];
   /** A command was refused when it was to be queued, so EXEC will be refused. */

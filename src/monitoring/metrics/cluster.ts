@@ -66,7 +66,7 @@ export const keyspaceSection: MetricSection = {
   metrics: [
     {
       name: 'dbN',
-      meaning: 'Keys, expiring keys, and hashes with expiring fields of each non-empty database',
+      meaning: 'Keys, expiring keys, and keys with expiring elements of each non-empty database',
       lines: ({ keyspace }) =>
         Array.from({ length: databaseCount }, (_, database) => ({
           database,

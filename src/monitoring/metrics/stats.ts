@@ -75,7 +75,7 @@ export const statsSection: MetricSection = {
     {
       name: 'expired_subkeys',
       isCounter: true,
-      meaning: 'Hash fields expired while this replica was the leader',
+      meaning: 'Hash fields and set members expired while this replica was the leader',
       read: ({ statistics }) => statistics.keyspace.expiredElements,
     },
     {

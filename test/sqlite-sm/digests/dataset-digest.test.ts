@@ -11,7 +11,7 @@ import { randomCommand } from '../random-commands.js';
 import { readSnapshot, takeSnapshot } from '../snapshot-fixture.js';
 import { randomExpiringHashCommand } from '../types/hash-commands.js';
 import { randomListCommand } from '../types/list-commands.js';
-import { randomSetCommand } from '../types/set-commands.js';
+import { randomExpiringSetCommand } from '../types/set-commands.js';
 import { randomSortedSetCommand } from '../types/sorted-set-commands.js';
 import { RandomStreamCommands } from '../types/stream-commands.js';
 
@@ -95,7 +95,7 @@ describe('DEBUG DIGEST', () => {
         const large = [
           randomExpiringHashCommand(random, 'hash'),
           randomListCommand(random, 'list', ['list', 'a']),
-          randomSetCommand(random, ['set', 'b']),
+          randomExpiringSetCommand(random, ['set', 'b']),
           randomSortedSetCommand(random, ['zset', 'c']),
           streams.next(random, 'stream'),
           ['SETRANGE', 'long', String(random.below(3_000_000)), 'written'],

@@ -9,7 +9,7 @@ import {
 import { randomCommand } from '../random-commands.js';
 import { randomExpiringHashCommand } from '../types/hash-commands.js';
 import { randomListCommand } from '../types/list-commands.js';
-import { randomSetCommand } from '../types/set-commands.js';
+import { randomExpiringSetCommand } from '../types/set-commands.js';
 import { randomSortedSetCommand } from '../types/sorted-set-commands.js';
 import { RandomStreamCommands } from '../types/stream-commands.js';
 
@@ -68,7 +68,7 @@ describe('The comparison of live.db with memory', () => {
       () => randomCommand(random, times),
       () => randomExpiringHashCommand(random, 'h'),
       () => randomListCommand(random, 'l', ['l', 'm']),
-      () => randomSetCommand(random, ['s', 't']),
+      () => randomExpiringSetCommand(random, ['s', 't']),
       () => randomSortedSetCommand(random, ['z', 'y']),
       () => streams.next(random, random.pick(['w', 'x'])),
       () => [random.pick(['COPY', 'RENAME']), random.pick([...'hlszxa']), random.pick(['p', 'q'])],

@@ -158,6 +158,35 @@ describe('Long elements', () => {
     );
   });
 
+  for (const order of ['before', 'after']) {
+    it(`of sets keep their times if the table got tails ${order} that column`, async () => {
+      const long = bytesOf(2000);
+      harness.run(...raiseVersionArgs(21));
+      harness.run('SADD', 'old', 'a', order === 'before' ? long : 'b');
+      // The rows are written while the table lacks the column.
+      assert.deepEqual(await query('SELECT count(*) AS n FROM set_members'), [[{ n: 2 }]]);
+      harness.raiseVersion();
+      harness.run('SADDEX', 'old', 'PXAT', '5000000', 'MEMBERS', '1', 'c');
+      await query();
+      harness.run('SADDEX', 'old', 'PXAT', '6000000', 'MEMBERS', '1', bytesOf(3000, 2));
+      harness.run('SADD', 'old', ...Array.from({ length: 600 }, (_, at) => `m${at}`));
+      await query();
+      harness.run('COPY', 'old', 'copy');
+      const digest = harness.machine.digest();
+      harness.reopen();
+      assert.equal(harness.machine.digest(), digest);
+      const members = ['MEMBERS', '3', 'a', 'c', bytesOf(3000, 2)];
+      assert.deepEqual(harness.run('SPEXPIRETIME', 'copy', ...members), [-1, 5_000_000, 6_000_000]);
+      const [rows] = await query(
+        'SELECT DISTINCT length(member) AS bytes, expires_ms FROM set_members WHERE expires_ms > 0',
+      );
+      assert.deepEqual(rows, [
+        { bytes: 1, expires_ms: 5_000_000 },
+        { bytes: 3000, expires_ms: 6_000_000 },
+      ]);
+    });
+  }
+
   it('are damaged without their tail', async () => {
     harness.raiseVersion();
     harness.run('RPUSH', 'list', bytesOf(2000));

@@ -213,7 +213,7 @@ describe('The rows of elements', () => {
     const expected: LoadedElement[] = [];
     database.execute('BEGIN');
     for (const elements of elementTablesAt(applyVersionMax)) {
-      const columns = elementColumns(elements);
+      const columns = elementColumns(database, elements);
       const statement = database.prepareWrite(
         `INSERT INTO ${elements.table} VALUES (${columns.map(() => '?')})`,
       );

@@ -16,7 +16,7 @@ import {
 } from '../machine-fixture.js';
 import { randomExpiringHashCommand } from '../types/hash-commands.js';
 import { randomListCommand } from '../types/list-commands.js';
-import { randomSetCommand } from '../types/set-commands.js';
+import { randomExpiringSetCommand } from '../types/set-commands.js';
 import { randomSortedSetCommand } from '../types/sorted-set-commands.js';
 import { RandomStreamCommands } from '../types/stream-commands.js';
 import { databases, isComparable, SlotMove, TwoGroups, tags, usedSlots } from './two-groups.js';
@@ -116,7 +116,7 @@ function draw(random: SeededRandom, keys: readonly string[]): readonly Argument[
     case 10:
       return randomListCommand(random, list as string, [list as string, any as string]);
     case 11:
-      return randomSetCommand(random, [set as string, any as string]);
+      return randomExpiringSetCommand(random, [set as string, any as string]);
     default:
       return randomSortedSetCommand(random, [sortedSet as string, any as string]);
   }

@@ -22,7 +22,7 @@ import {
 } from '../machine-fixture.js';
 import { randomExpiringHashCommand } from '../types/hash-commands.js';
 import { randomListCommand } from '../types/list-commands.js';
-import { randomSetCommand } from '../types/set-commands.js';
+import { randomExpiringSetCommand } from '../types/set-commands.js';
 import { randomSortedSetCommand } from '../types/sorted-set-commands.js';
 import { RandomStreamCommands } from '../types/stream-commands.js';
 
@@ -166,7 +166,7 @@ describe('A lock on slots', () => {
     const keys = (kind: string) => [`{t}${kind}1`, `{t}${kind}2`];
     const makers = [
       () => randomListCommand(random, random.pick(keys('l')), keys('l')),
-      () => randomSetCommand(random, keys('s')),
+      () => randomExpiringSetCommand(random, keys('s')),
       () => randomSortedSetCommand(random, keys('z')),
       () => randomExpiringHashCommand(random, random.pick(keys('h'))),
       () => streams.next(random, random.pick(keys('x')), keys('x')),

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { RequestParser } from '../../../resp/index.js';
+import { featureVersions } from '../../../sqlite-sm/base/versions.js';
 import {
   applyVersionMax,
   Crc64,
@@ -165,6 +166,15 @@ function testTransfers(samples: TypeSamples): void {
     }
   }
 
+  /** `target` has got the keys in the forms that a Redis gets. */
+  function assertArrivedAtRedis(isReplicated: boolean): void {
+    const { keptByRedis } = samples;
+    if (keptByRedis === undefined) return assertArrived(target, dumps(), isReplicated);
+    for (const name of names) {
+      assert.deepEqual(target.run(...keptByRedis(name)), source.run(...keptByRedis(name)), name);
+    }
+  }
+
   const dumps = () => new Map(existing().map((name) => [name, dump(source, name)]));
 
   describe('with small and large values', () => {
@@ -219,7 +229,7 @@ function testTransfers(samples: TypeSamples): void {
         const payload = sealPayload(record.contents, record.version);
         assert.equal(target.run('RESTORE', record.name, '0', payload), '+OK');
       }
-      assertArrived(target);
+      assertArrivedAtRedis(false);
     });
 
     it('moves with its slot, in batches', () => {
@@ -259,9 +269,10 @@ function testTransfers(samples: TypeSamples): void {
 
     it('reaches a Redis replica, and a small change has a small effect', () => {
       const abilities = { format: 'redis-8.8', hasAllDatabases: true, hasModules: true } as const;
+      const losses: string[] = [];
       const log = new EffectLog(abilities, {
         onEntry() {},
-        onLoss: assert.fail,
+        onLoss: (reason) => losses.push(reason),
         onFailure: assert.fail,
       });
       source.machine.propagateTo(log);
@@ -272,7 +283,8 @@ function testTransfers(samples: TypeSamples): void {
       for (let args = parser.next(); args; args = parser.next()) {
         if (String(args[0]) !== 'SELECT') target.run(...args);
       }
-      assertArrived(target, dumps(), true);
+      assertArrivedAtRedis(true);
+      assert.equal(losses.length, samples.keptByRedis === undefined ? 0 : 1, losses.join());
       source.run(...samples.large(large).change);
       const { length } = log.take().bytes;
       assert(length > 0 && length < 200, `${length} bytes`);
@@ -291,9 +303,10 @@ function testTransfers(samples: TypeSamples): void {
       const parts = [encodeTransactionRecord([encodeBatch([['EXISTS', large]])])];
       source.run(...twoPhaseArgs.hold({ batchId: 'r', coordinator: 1, slots: [slot], parts }));
       const { twoPhase } = source.machine;
-      // Every coordinator knows the types that are no modules.
+      // Every coordinator knows the types that are older than two-phase commits.
       const [outcome] = twoPhase.dryRun(twoPhase.locks[0]!, 0, applyVersion - 1).outcomes;
-      assert.equal(outcome!.kind, module === undefined ? 'ran' : 'refused');
+      const isKnown = module === undefined && applyVersion <= featureVersions.twoPhaseCommit;
+      assert.equal(outcome!.kind, isKnown ? 'ran' : 'refused');
       const older = new MachineHarness();
       older.run(...raiseVersionArgs(applyVersion - 1));
       assert.match(String(older.run(...make[0]!)), /^-ERR unknown command/);

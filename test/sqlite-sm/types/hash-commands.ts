@@ -74,9 +74,9 @@ function wellFormed(random: SeededRandom, key: string): string[] {
   }
 }
 
-const milliseconds = ['0', '1', '40', '5000', '30000', '-1', '70368744177664', 'x'];
+export const milliseconds = ['0', '1', '40', '5000', '30000', '-1', '70368744177664', 'x'];
 /** Around the stamps of `makeEntries`. */
-const moments = ['1', '1700000400000', '1700001600000', '1700003000000', '99999999999999'];
+export const moments = ['1', '1700000400000', '1700001600000', '1700003000000', '99999999999999'];
 
 /** The same, where fields expire: Redis has that since 7.4. */
 export function randomExpiringHashCommand(random: SeededRandom, key: string): string[] {

@@ -8,7 +8,7 @@ import { randomBloomCommand } from './bloom-commands.js';
 import { randomExpiringHashCommand } from './hash-commands.js';
 import { JsonModel } from './json-model.js';
 import { randomListCommand } from './list-commands.js';
-import { randomSetCommand } from './set-commands.js';
+import { randomExpiringSetCommand, randomSetCommand } from './set-commands.js';
 import * as shapes from './shapes.js';
 import { randomSortedSetCommand } from './sorted-set-commands.js';
 import { RandomStreamCommands } from './stream-commands.js';
@@ -43,6 +43,8 @@ export interface TypeSamples {
   readonly commandsOf: () => (random: SeededRandom, key: string) => Argument[];
   /** Commands that make a value of at least 1 MiB, and one that changes a little of it. */
   readonly large: (key: string) => { make: Argument[][]; change: Argument[] };
+  /** If Redis gets only a part of such a value: a command that reads this part. */
+  readonly keptByRedis?: (key: string) => string[];
   /** `size` is the number of elements of a large one. */
   readonly shapes: (size: number) => Shape[];
 }
@@ -94,6 +96,15 @@ export const samplesOfTypes: readonly TypeSamples[] = [
         : randomSetCommand(random, [key]),
     large: largeBy((key, text) => ['SADD', key, text]),
     shapes: shapes.setShapes,
+  },
+  {
+    type: 'set',
+    title: 'set whose members expire',
+    commandsOf: () => (random, key) =>
+      random.below(20) === 0 ? ['SPOP', key, '3'] : randomExpiringSetCommand(random, [key]),
+    large: largeBy((key, text) => ['SADDEX', key, 'EX', '9000000', 'MEMBERS', '1', text]),
+    shapes: shapes.timedSetShapes,
+    keptByRedis: (key) => ['SORT_RO', key, 'ALPHA'],
   },
   {
     type: 'zset',

@@ -1,6 +1,7 @@
 // Random commands on sets, now and then malformed. What is chosen by chance is only counted.
 
 import type { SeededRandom } from '../machine-fixture.js';
+import { milliseconds, moments } from './hash-commands.js';
 
 const integers = ['0', '1', '2', '-1', '5', '100', 'x', ''];
 const oddMembers = ['', '01', '-0', '9223372036854775807', '9223372036854775808', '\0\r\n\xff'];
@@ -52,5 +53,36 @@ function wellFormed(random: SeededRandom, keys: readonly string[]): string[] {
       return ['SSCAN', key, '0', 'COUNT', '5000', ...random.pick([[], ['MATCH', '*1*']])];
     default:
       return ['SADD', key, ...some(member, random.pick([1, 5, 100]))];
+  }
+}
+
+/** The same, mixed with the commands for members that expire, which Redis 8.8 lacks. */
+export function randomExpiringSetCommand(random: SeededRandom, keys: readonly string[]): string[] {
+  const key = random.pick(keys);
+  const members = Array.from({ length: 1 + random.below(random.pick([2, 5, 80])) }, () =>
+    String(random.below(random.pick([5, 40, 700])) - 20),
+  );
+  const counted = ['MEMBERS', `${members.length}`, ...members];
+  const condition = random.pick([[], [], ['NX'], ['XX'], ['GT'], ['LT']]);
+  const time = random.pick([
+    ['PX', random.pick(milliseconds)],
+    ['PXAT', random.pick(moments)],
+  ]);
+  switch (random.below(16)) {
+    case 0:
+      return ['SPEXPIRE', key, random.pick(milliseconds), ...condition, ...counted];
+    case 1:
+      return ['SPEXPIREAT', key, random.pick(moments), ...condition, ...counted];
+    case 2:
+      return [random.pick(['SPTTL', 'STTL', 'SEXPIRETIME', 'SPEXPIRETIME']), key, ...counted];
+    case 3:
+      return ['SPERSIST', key, ...counted];
+    case 4:
+    case 5: {
+      const options = random.pick([[], time, time, ['KEEPTTL'], ['MXX'], ['MNX', ...time]]);
+      return ['SADDEX', key, ...options, ...counted];
+    }
+    default:
+      return randomSetCommand(random, keys);
   }
 }

@@ -106,6 +106,23 @@ export function setShapes(size: number): Shape[] {
   ];
 }
 
+export function timedSetShapes(size: number): Shape[] {
+  const shapes = setShapes(size).slice(0, 2);
+  const expire = (milliseconds: string) => (key: string, shape: Shape) =>
+    times(shape.count - 1, (at) => [
+      'SPEXPIRE',
+      key,
+      milliseconds,
+      'MEMBERS',
+      '1',
+      shape.element(at),
+    ]);
+  return [
+    ...followedBy(shapes, 'whose members expire', expire('9000000')),
+    ...followedBy(shapes, 'whose members have expired', expire('1')),
+  ];
+}
+
 export function sortedSetShapes(size: number): Shape[] {
   const values = {
     'start min in [^a-z]BYLEX|bylex|lexcount': '[$ - +',

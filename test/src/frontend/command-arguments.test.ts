@@ -91,7 +91,9 @@ describe('The arguments of commands', () => {
     assert(told.length > 100);
     for (const { name, arity } of told) {
       const { min, isFixed } = wordsOfAll(argumentsOf(name));
-      assert.equal(name.split('|').length + min, Math.abs(arity), name);
+      // As in Redis, its arity leaves out `METRICS count`, for which it has an error of its own.
+      const checkedLater = name === 'hotkeys|start' ? 2 : 0;
+      assert.equal(name.split('|').length + min, Math.abs(arity) + checkedLater, name);
       if (arity > 0) assert(isFixed, `${name} takes a fixed number of arguments`);
     }
   });

@@ -89,7 +89,7 @@ function hstrlen(keyspace: Keyspace, args: readonly Buffer[]): Reply {
 
 function hlen(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const hash = keyspace.read(args[1] as Buffer, hashType);
-  hash?.chargeTimes();
+  hash?.expiring?.chargeTimes();
   return hash === null ? errors.wrongType : (hash?.count ?? 0);
 }
 

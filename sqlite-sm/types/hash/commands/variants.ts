@@ -18,25 +18,15 @@ import { answerEach } from '../../../keyspace/command-api/repeated-names.js';
 import { commandRows } from '../../../keyspace/command-api/rows.js';
 import { firstKey } from '../../../keyspace/command-api/table.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
+import { expireAt, parseTimeOption, timeWords, twoTimes } from '../../shared/expiry-commands.js';
 import { hashType } from '../hash.js';
-import { expireAt, fieldsArgument, parseFieldExpiry, parseFields } from './expiry.js';
+import { fieldList } from './expiry.js';
 import { OptionOrder } from './option-order.js';
 
 const noFieldCount = errorReply('ERR invalid number of fields');
-const noExpireTime = errorReply('ERR missing expire time');
 const twoConditions = errorReply('ERR Only one of FXX or FNX arguments can be specified');
-const twoTimes = errorReply(
-  'ERR Only one of EX, PX, EXAT, PXAT or KEEPTTL arguments can be specified',
-);
 /** Redis counts them in C's `int`. */
 const fieldsMax = 2 ** 31 - 1;
-
-const timeWords = [
-  { word: 'ex', unitMs: 1000, isAbsolute: false },
-  { word: 'px', unitMs: 1, isAbsolute: false },
-  { word: 'exat', unitMs: 1000, isAbsolute: true },
-  { word: 'pxat', unitMs: 1, isAbsolute: true },
-] as const;
 
 const valued = timeWords.map(({ word }) => word);
 const getOrder = new OptionOrder({
@@ -55,24 +45,10 @@ const setOrder = new OptionOrder({
   optionsMax: 3,
 });
 
-/** The time that the word at `at` and the number behind it give; undefined: it is another word. */
-function parseTime(
-  keyspace: Keyspace,
-  args: readonly Buffer[],
-  at: number,
-  commandName: string,
-): number | ErrorReply | undefined {
-  const time = timeWords.find(({ word }) => isWord(args[at] as Buffer, word));
-  if (time === undefined) return undefined;
-  const amount = args[at + 1];
-  if (amount === undefined) return noExpireTime;
-  return parseFieldExpiry(amount, time.unitMs, time.isAbsolute ? 0 : keyspace.nowMs, commandName);
-}
-
 function hgetdel(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const hash = keyspace.edit(args[1] as Buffer, hashType);
   if (hash === null) return errors.wrongType;
-  const fields = parseFields(args, 2);
+  const fields = fieldList.parse(args, 2);
   if ('kind' in fields) return fields;
   const values = fields.map((field) => {
     const value = copyOf(keyspace, hash.get(field));
@@ -88,9 +64,9 @@ function hgetex(keyspace: Keyspace, given: readonly Buffer[]): Reply {
   const hash = keyspace.edit(args[1] as Buffer, hashType);
   if (hash === null) return errors.wrongType;
   const isPersist = isWord(args[2] as Buffer, 'persist');
-  const expiresMs = parseTime(keyspace, args, 2, 'hgetex');
+  const expiresMs = parseTimeOption(keyspace, args, 2, 'hgetex');
   if (typeof expiresMs === 'object') return expiresMs;
-  const fields = parseFields(args, isPersist ? 3 : expiresMs === undefined ? 2 : 4);
+  const fields = fieldList.parse(args, isPersist ? 3 : expiresMs === undefined ? 2 : 4);
   if ('kind' in fields) return fields;
   const getAndSet = (field: Buffer): Reply => {
     const value = copyOf(keyspace, hash.get(field));
@@ -131,7 +107,7 @@ function hsetex(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const { keyCondition, condition, keepsExpiry, expiresMs, pairs } = options;
   const hash = keyspace.edit(args[1] as Buffer, hashType);
   if (hash === null) return errors.wrongType;
-  hash.chargeTimes();
+  hash.expiring?.chargeTimes();
   if (keyCondition === (hash.count > 0 ? 'nx' : 'xx')) return 0;
   const fields = pairs.filter((_, i) => i % 2 === 0);
   const exists = (field: Buffer): boolean => hash.get(field) !== undefined;
@@ -175,7 +151,7 @@ function parseSetOptions(keyspace: Keyspace, args: readonly Buffer[]): SetOption
     } else if (isKeep) {
       keepsExpiry = true;
     } else if (isTime) {
-      const time = parseTime(keyspace, args, i, 'hsetex');
+      const time = parseTimeOption(keyspace, args, i, 'hsetex');
       if (typeof time !== 'number') return time as ErrorReply;
       expiresMs = time;
       i++;
@@ -213,7 +189,7 @@ export const hashVariantCommands = commandRows({ group: 'hash', applyVersion: 3 
   {
     name: 'hgetdel',
     arity: -5,
-    arguments: [arg.key(), fieldsArgument],
+    arguments: [arg.key(), fieldList.argument],
     flags: ['write', 'fast'],
     keySpecs: [firstKey('RW', 'access', 'delete')],
     since: '8.0.0',
@@ -225,7 +201,7 @@ export const hashVariantCommands = commandRows({ group: 'hash', applyVersion: 3 
   {
     name: 'hgetex',
     arity: -5,
-    arguments: [arg.key(), arg.expiration('PERSIST'), fieldsArgument],
+    arguments: [arg.key(), arg.expiration('PERSIST'), fieldList.argument],
     flags: ['write', 'fast'],
     keySpecs: [
       { ...firstKey('RW', 'access', 'update'), notes: 'It may change when the fields expire' },

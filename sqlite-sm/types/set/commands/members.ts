@@ -13,7 +13,9 @@ import {
   scanElements,
 } from '../../../keyspace/command-api/scan-options.js';
 import { type DataCommand, firstKey, secondKey } from '../../../keyspace/command-api/table.js';
-import { setType } from '../set.js';
+import { removeDueElements } from '../../../keyspace/due-keys.js';
+import type { Keyspace } from '../../../keyspace/keyspace.js';
+import { type PlainSet, setType } from '../set.js';
 
 const notPositive = errorReply('ERR value is out of range, must be positive');
 
@@ -86,13 +88,26 @@ const smembers: DataCommand['run'] = (keyspace, args) => {
   return members.reply('set');
 };
 
+/**
+ * Deletes the members that are due first. Skipping them would take a walk through the whole set for
+ * each command, as long as members keep expiring.
+ */
+function editWithoutDue(keyspace: Keyspace, key: Buffer): PlainSet | null {
+  const set = keyspace.edit(key, setType);
+  const dueCount = set?.expiring?.dueCount ?? 0;
+  if (set === null || dueCount === 0) return set;
+  keyspace.budget.spendFor('expiredMember', dueCount);
+  removeDueElements(keyspace, keyspace.keys, set.data.entry, Number.POSITIVE_INFINITY);
+  return keyspace.edit(key, setType);
+}
+
 /** All replicas choose the same members: see `drawRanks`. */
 const spop: DataCommand['run'] = (keyspace, args): Reply => {
   const [, key, countText] = args as [Buffer, Buffer, Buffer?];
   if (args.length > 3) return errors.syntax;
   const count = countText === undefined ? 1 : parseInteger(countText);
   if (count === undefined || count < 0) return notPositive;
-  const set = keyspace.edit(key, setType);
+  const set = editWithoutDue(keyspace, key);
   if (set === null) return errors.wrongType;
   if (set.count === 0) return countText === undefined ? null : setReply([]);
   const members = set.take(keyspace.drawRanks(set.count, Number(count)));
@@ -113,7 +128,9 @@ const sscan: DataCommand['run'] = (keyspace, args) => {
   const options = parseScanOptions(keyspace, args, 3);
   if ('kind' in options) return options;
   if (set.isScannedAtOnce) return ['0', set.members.filter(options.isWanted)];
-  return scanElements(keyspace, set, cursor, options, ({ name }) => [Buffer.from(name)]);
+  return scanElements(keyspace, set, cursor, options, (element) =>
+    set.isLive(element) ? [Buffer.from(element.name)] : [],
+  );
 };
 
 const readFacts = {

@@ -169,7 +169,8 @@ type Combine = (wanted: Wanted) => Combined[];
 
 /** In any order, until the callback returns false. */
 function walk(set: Members, onMember: (member: Buffer, score: number) => boolean): void {
-  set.walk(Number.NEGATIVE_INFINITY, ({ name, detail }) => onMember(name as Buffer, detail ?? 1));
+  if (!(set instanceof SortedSet)) return set.walkLive(({ name }) => onMember(name as Buffer, 1));
+  set.walk(Number.NEGATIVE_INFINITY, ({ name, detail }) => onMember(name as Buffer, detail!));
 }
 
 function scoreIn(set: Members, member: Buffer): number | undefined {

@@ -73,7 +73,7 @@ describe('A file of users', () => {
   });
 
   it('keeps rules for commands of Redis and Valkey that Holt lacks', () => {
-    const rules = '-arset -pfdebug +client|capa -@array +json.get +@timeseries -hotkeys|start';
+    const rules = '-arset -pfdebug +client|capa -@array +json.get +@timeseries -commandlog|get';
     const { user } = loaded(`user ada +get ${rules} (+ARGET)`);
     assert(userText(user).endsWith(`+get ${rules} (resetchannels -@all +arget)`));
     assert.deepEqual(commands.allowedBy(user.grants[0].commands), new Set(['get']));
