@@ -6,11 +6,11 @@ import { shortestDigits, significantDigits } from './decimals.js';
 const decimalPattern = /^[ \t-\r]*([+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?)[ \t-\r]*$/i;
 const hexPattern = /^[ \t-\r]*([+-]?)0x([\da-f]*)(?:\.([\da-f]*))?(?:p([+-]?\d+))?[ \t-\r]*$/i;
 const wordPattern = /^[ \t-\r]*([+-]?)(?:(inf(?:inity)?)|nan(?:\(\w*\))?)[ \t-\r]*$/i;
-const digitsPattern = /^\d{1,15}$/;
+const plainPattern = /^-?\d{1,20}(?:\.\d{1,20})?$/;
 
 /** Reads a number as Lua does: in all forms that C's `strtod` takes, with blanks around it. */
 export function parseNumber(text: string): number | undefined {
-  if (digitsPattern.test(text)) return Number(text);
+  if (plainPattern.test(text)) return Number(text);
   const end = text.indexOf('\0');
   const source = end < 0 ? text : text.slice(0, end);
   const decimal = decimalPattern.exec(source);
@@ -53,15 +53,26 @@ export function infiniteText(value: number): string {
 /** As `%.Ng`. `keepsZeros`: as `%#.Ng`. */
 export function generalText(value: number, precision: number, keepsZeros = false): string {
   if (!Number.isFinite(value)) return infiniteText(value);
+  const magnitude = Math.abs(value);
+  if (!keepsZeros && precision <= 15 && (Object.is(value, 0) || isInPlainRange(magnitude))) {
+    // Unless it needs more digits than there may be, its shortest form is also that of C.
+    const shortest = String(value);
+    if (shortest.length <= precision) return shortest;
+  }
   const sign = value < 0 || Object.is(value, -0) ? '-' : '';
   const count = Math.max(precision, 1);
-  const { digits, exponent } = significantDigits(Math.abs(value), count);
+  const { digits, exponent } = significantDigits(magnitude, count);
   if (exponent < -4 || exponent >= count) {
     const mantissa = withPoint(digits, 1, keepsZeros);
     return `${sign}${mantissa}e${exponentText(exponent)}`;
   }
   if (exponent >= 0) return sign + withPoint(digits, exponent + 1, keepsZeros);
   return sign + withPoint('0'.repeat(-exponent) + digits, 1, keepsZeros);
+}
+
+/** Here neither JavaScript nor `%.15g` writes an exponent. */
+function isInPlainRange(magnitude: number): boolean {
+  return magnitude >= 1e-4 && magnitude < 1e15;
 }
 
 /** As `%.Ne`, without a sign. */
@@ -91,6 +102,8 @@ export function exactNumberText(value: number): string {
   if (Number.isSafeInteger(value)) return String(value);
   if (Number.isInteger(value) && Math.abs(value) < 2 ** 63) return String(BigInt(value));
   if (!Number.isFinite(value)) return infiniteText(value);
+  // With an exponent from -3 to 3, the rules below give the same text as JavaScript.
+  if (Math.abs(value) >= 1e-3 && Math.abs(value) < 1e4) return String(value);
   const sign = value < 0 ? '-' : '';
   const { digits, exponent } = shortestDigits(Math.abs(value));
   const zeros = exponent + 1 - digits.length;

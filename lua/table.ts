@@ -33,7 +33,9 @@ const tableBytes = 120;
 /** All tables without such a part share these, and nothing is ever put into them. */
 const noValues: Value[] = [];
 const noLinks: number[] = [];
-const blanks: Value[] = new Array(16).fill(undefined);
+/** Short arrays are copied from these, because `fill` is a slow call into V8's runtime. */
+const blanks: Value[] = Array.from({ length: 16 }, () => undefined);
+const endLinks: number[] = Array.from(blanks, () => -1);
 
 const doubles = new Float64Array(1);
 const halves = new Uint32Array(doubles.buffer);
@@ -78,7 +80,7 @@ export class LuaTable extends LuaObject {
     if (values.includes(undefined)) {
       for (const [at, value] of values.entries()) table.set(at + 1, value);
     } else if (values.length > 0) {
-      table.#growArray(2 ** bitsOf(values.length));
+      table.#growArray(sizeFor(values.length));
       for (let i = 0; i < values.length; i++) table.#array[i] = values[i];
     }
     return table;
@@ -341,13 +343,14 @@ export class LuaTable extends LuaObject {
   /** Chooses the sizes of both parts anew, with room for one more key. */
   #rehash(extraKey: Value): void {
     /** How many of the keys above 2^(i-1) and up to 2^i there are. */
-    const counts: number[] = new Array(arrayBitsMax + 1).fill(0);
+    const counts: number[] = [];
     let integerCount = 0;
     let count = 1;
     const countInteger = (key: Value): void => {
-      if (typeof key !== 'number' || !Number.isInteger(key)) return;
-      if (key < 1 || key > 2 ** arrayBitsMax) return;
-      counts[bitsOf(key)]! += 1;
+      if (!isIndex(key)) return;
+      const bits = bitsOf(key);
+      while (counts.length <= bits) counts.push(0);
+      counts[bits]! += 1;
       integerCount++;
     };
     for (let position = this.after(-1); position >= 0; position = this.after(position)) {
@@ -393,7 +396,7 @@ export class LuaTable extends LuaObject {
 
   /** All nodes are free afterwards. */
   #setNodeCount(count: number): void {
-    const size = count === 0 ? 0 : 2 ** bitsOf(count);
+    const size = count === 0 ? 0 : sizeFor(count);
     this.#heap.allocate(size * nodeBytes);
     this.#heap.spendForNodes(size);
     this.#lastFree = size;
@@ -404,9 +407,9 @@ export class LuaTable extends LuaObject {
       this.#next = noLinks;
       return;
     }
-    this.#keys = new Array(size).fill(undefined);
-    this.#values = new Array(size).fill(undefined);
-    this.#next = new Array(size).fill(-1);
+    this.#keys = size <= blanks.length ? blanks.slice(0, size) : new Array(size).fill(undefined);
+    this.#values = this.#keys.slice();
+    this.#next = size <= blanks.length ? endLinks.slice(0, size) : new Array(size).fill(-1);
   }
 }
 
@@ -420,6 +423,16 @@ function bitsOf(count: number): number {
   return 32 - Math.clz32(count - 1);
 }
 
+/** The smallest power of two that is at least `count`. Memory limits it to far less than 2^31. */
+function sizeFor(count: number): number {
+  return 1 << bitsOf(count);
+}
+
+/** Whether the array of some table could have this key. */
+function isIndex(key: Value): key is number {
+  return typeof key === 'number' && Number.isInteger(key) && key >= 1 && key <= 1 << arrayBitsMax;
+}
+
 /** The largest power of two such that more than half of the keys up to it are there. */
 function chooseArraySize(
   counts: readonly number[],
@@ -428,12 +441,12 @@ function chooseArraySize(
   let size = 0;
   let used = 0;
   let sum = 0;
-  for (let bits = 0; 2 ** bits < 2 * integerCount; bits++) {
-    const count = counts[bits]!;
+  for (let bits = 0; 1 << bits < 2 * integerCount; bits++) {
+    const count = counts[bits] ?? 0;
     if (count === 0) continue;
     sum += count;
-    if (sum > 2 ** bits / 2) {
-      size = 2 ** bits;
+    if (2 * sum > 1 << bits) {
+      size = 1 << bits;
       used = sum;
     }
     if (sum === integerCount) break;

@@ -18,15 +18,19 @@ export interface JsonReaderOptions {
   readonly arrayMetatable: LuaTable | undefined;
 }
 
-/** Names as messages show them. */
-const symbols: Readonly<Record<string, string>> = {
+/** By the code of the character. Names as messages show them. */
+const symbols: (string | undefined)[] = Array.from({ length: 128 }, () => undefined);
+for (const [character, name] of Object.entries({
   '{': 'T_OBJ_BEGIN',
   '}': 'T_OBJ_END',
   '[': 'T_ARR_BEGIN',
   ']': 'T_ARR_END',
   ',': 'T_COMMA',
   ':': 'T_COLON',
-};
+})) {
+  symbols[character.charCodeAt(0)] = name;
+}
+const quote = 0x22;
 const words: readonly (readonly [string, string, Value])[] = [
   ['true', 'T_BOOLEAN', true],
   ['false', 'T_BOOLEAN', false],
@@ -40,7 +44,6 @@ interface Token {
   readonly start: number;
 }
 
-const blanks = /[ \t\n\r]*/y;
 const plainText = /[^"\\\0]*/y;
 const numeral =
   /[+-]?(?:0x(?:[\da-f]+\.?[\da-f]*|\.[\da-f]+)(?:p[+-]?\d+)?|(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?|inf(?:inity)?|nan(?:\(\w*\))?)/iy;
@@ -157,17 +160,18 @@ export class JsonReader {
 
   #next(): Token {
     const text = this.#text;
-    blanks.lastIndex = this.#at;
-    this.#at += blanks.exec(text)![0].length;
-    const start = this.#at;
-    const character = text[start];
-    if (character === undefined || character === '\0') return token('T_END', start);
-    const symbol = Object.hasOwn(symbols, character) ? symbols[character] : undefined;
+    let start = this.#at;
+    while (start < text.length && isBlank(text.charCodeAt(start))) start++;
+    this.#at = start;
+    const code = start < text.length ? text.charCodeAt(start) : 0;
+    if (code === 0) return token('T_END', start);
+    const symbol = code < symbols.length ? symbols[code] : undefined;
     if (symbol !== undefined) {
       this.#at++;
       return token(symbol, start);
     }
-    if (character === '"') return this.#readText(start);
+    if (code === quote) return this.#readText(start);
+    if (isDigit(code)) return this.#readNumber(start);
     const word = words.find(([each]) => text.startsWith(each, start));
     if (word !== undefined) {
       this.#at += word[0].length;
@@ -179,11 +183,11 @@ export class JsonReader {
   #readNumber(start: number): Token {
     const text = this.#text;
     numeral.lastIndex = start;
-    const found = numeral.exec(text)?.[0] ?? '';
-    const mustBeNumber = /[-\d]/.test(text[start]!);
-    const isStrict = strictNumeral.test(text.slice(start, start + 3));
-    const isTaken = this.#options.takesInvalidNumbers || isStrict;
+    const found = numeral.test(text) ? text.slice(start, numeral.lastIndex) : '';
+    const isTaken =
+      this.#options.takesInvalidNumbers || strictNumeral.test(text.slice(start, start + 3));
     if (found === '' || !isTaken) {
+      const mustBeNumber = /[-\d]/.test(text[start]!);
       return token(mustBeNumber ? 'invalid number' : 'invalid token', start);
     }
     this.#at += found.length;
@@ -196,9 +200,9 @@ export class JsonReader {
     this.#at++;
     for (;;) {
       plainText.lastIndex = this.#at;
-      const [plain] = plainText.exec(text)!;
-      value += plain;
-      this.#at += plain.length;
+      plainText.test(text);
+      value += text.slice(this.#at, plainText.lastIndex);
+      this.#at = plainText.lastIndex;
       const character = text[this.#at];
       if (character === '"') break;
       if (character !== '\\') return token('unexpected end of string', this.#at);
@@ -237,6 +241,14 @@ export class JsonReader {
     const digits = /^\\u([\da-f]{4})$/i.exec(this.#text.slice(start, start + 6))?.[1];
     return digits === undefined ? undefined : Number.parseInt(digits, 16);
   }
+}
+
+function isBlank(code: number): boolean {
+  return code === 0x20 || code === 0x09 || code === 0x0a || code === 0x0d;
+}
+
+function isDigit(code: number): boolean {
+  return code >= 0x30 && code <= 0x39;
 }
 
 function token(type: string, start: number, value?: Value): Token {

@@ -62,6 +62,8 @@ const escapes: Readonly<Record<string, string>> = {
   '\\': '\\\\',
 };
 
+const needsEscape = /["/\\]|[^ -~\x80-\xff]/g;
+
 /** JavaScript looks for all matches before it replaces the first. */
 const pieceLength = 4096;
 
@@ -75,7 +77,8 @@ function encodeText(machine: Machine, text: string): string {
 }
 
 function escaped({ heap }: Machine, text: string): string {
-  return text.replace(/["/\\]|[^ -~\x80-\xff]/g, (character) => {
+  if (text.search(needsEscape) < 0) return text;
+  return text.replace(needsEscape, (character) => {
     heap.spend(prices.encodedJsonEscape);
     const code = character.charCodeAt(0).toString(16).padStart(4, '0');
     return escapes[character] ?? `\\u${code}`;
