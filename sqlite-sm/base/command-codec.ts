@@ -453,7 +453,7 @@ function decodeTransaction(payload: Buffer, offset: number): DecodedTransaction 
   }
 
   let position = offset + transactionHeadBytes;
-  const watched = Array.from({ length: watchedCount }, (_, at) => {
+  const readWatched = (at: number): DecodedTransaction['watched'][number] => {
     const start = position + watchedHeadBytes;
     if (start > end) throw malformed(offset, `watched key ${at} starts behind its end`);
     const version = Number(payload.readBigUInt64LE(position));
@@ -473,7 +473,9 @@ function decodeTransaction(payload: Buffer, offset: number): DecodedTransaction 
     if (position > end) throw malformed(offset, `condition ${at} ends behind its end`);
     const value = payload.subarray(valueStart, position);
     return { db, name, version: 0, condition: { kind, value } };
-  });
+  };
+  const watched: ReturnType<typeof readWatched>[] = [];
+  while (watched.length < watchedCount) watched.push(readWatched(watched.length));
   // Cut at its end, so that no command can reach beyond it. A transaction in it is not decoded.
   const commands = decodeCommands(payload.subarray(0, end), position, commandCount);
   position = commands.at(-1)?.end ?? position;
@@ -500,13 +502,14 @@ export function decodeCommands(payload: Buffer, offset: number, count: number): 
     argumentCount += uint32At(payload, start + 8);
     start = end;
   }
-  let position = offset;
-  return Array.from({ length: count }, () => {
+  const commands: DecodedCommand[] = [];
+  for (let position = offset; commands.length < count;) {
     const command = decodeCommand(payload, position, memory, argumentCount > eagerArgumentsMax);
     if (command.permissions !== undefined) throw malformed(position, 'it has a user of its own');
     position = command.end;
-    return command;
-  });
+    commands.push(command);
+  }
+  return commands;
 }
 
 /**

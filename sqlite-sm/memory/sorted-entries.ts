@@ -213,6 +213,14 @@ export class SortedEntries {
     return run === this.#runs.length ? this.#length : this.#startOf(run) + at;
   }
 
+  /** As `countBefore`, in a list with sort keys. A caller that needs only them reads no entry. */
+  countBeforeKey(isBefore: (key: number, entry: number) => boolean): number {
+    const { run, at } = this.#find(({ keys, entries }, at) =>
+      isBefore((keys as Float64Array)[at] as number, entries[at] as number),
+    );
+    return run === this.#runs.length ? this.#length : this.#startOf(run) + at;
+  }
+
   /** Whether at least one entry, or at least two, have this sort key. */
   hasKey(key: number, count: 1 | 2): boolean {
     const { run, at } = this.#find((run, at) => (run.keys?.[at] as number) < key);
@@ -317,8 +325,25 @@ export class SortedEntries {
     return other === key ? this.#compare(entries[at] as number, entry) < 0 : other < key;
   }
 
+  /** As `#find`. Every change searches so, and V8 cannot inline the callbacks of many callers. */
   #findEntry(entry: number, key: number): Place {
-    return this.#find((run, at) => this.#isBefore(run, at, entry, key));
+    const runs = this.#runs;
+    let run = 0;
+    for (let high = runs.length; run < high;) {
+      const middle = (run + high) >>> 1;
+      const other = runs[middle] as Run;
+      if (this.#isBefore(other, other.length - 1, entry, key)) run = middle + 1;
+      else high = middle;
+    }
+    if (run === runs.length) return { run, at: 0 };
+    const found = runs[run] as Run;
+    let at = 0;
+    for (let high = found.length - 1; at < high;) {
+      const middle = (at + high) >>> 1;
+      if (this.#isBefore(found, middle, entry, key)) at = middle + 1;
+      else high = middle;
+    }
+    return { run, at };
   }
 
   /** The first position for which `isBefore` is false. */

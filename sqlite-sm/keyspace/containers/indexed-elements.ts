@@ -373,8 +373,8 @@ export class IndexedElements implements Large {
   /** How many elements come before a bound in the order of details and names. */
   countBefore(isBefore: IsBefore): number {
     if (this.#ranks === undefined) return 0;
-    return this.#ranks.countBefore((element) =>
-      isBefore(this.#store.detailOf(element), () => this.#store.elementAt(element).name as Buffer),
+    return this.#ranks.countBeforeKey((detail, element) =>
+      isBefore(detail, () => this.#store.elementAt(element).name as Buffer),
     );
   }
 
@@ -425,10 +425,9 @@ export class IndexedElements implements Large {
   /** How many elements come before this detail and name. */
   rankedBefore(detail: number, name: Uint8Array): number {
     if (this.#ranks === undefined) return 0;
-    return this.#ranks.countBefore((element) => {
-      const other = this.#store.detailOf(element);
-      return other === detail ? this.#store.isNameBelow(element, name) : other < detail;
-    });
+    return this.#ranks.countBeforeKey((other, element) =>
+      other === detail ? this.#store.isNameBelow(element, name) : other < detail,
+    );
   }
 
   /** As `walkRanks`, in the order of the list. */

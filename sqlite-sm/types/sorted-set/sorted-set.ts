@@ -5,6 +5,7 @@
 // were added.
 
 import { Buffer } from 'node:buffer';
+import { toBuffer } from '../../base/bytes.js';
 import type { Element, NumberRange, OnStored } from '../../base/element.js';
 import { featuresAt } from '../../base/versions.js';
 import type { CollectionData, ElementNote } from '../../keyspace/containers/collection-data.js';
@@ -121,7 +122,11 @@ export class SortedSet implements Collection {
   /** The rank of a member, from 0; undefined when there is none. */
   rank(member: Buffer): number | undefined {
     const score = this.score(member);
-    return score === undefined ? undefined : this.countBefore(before({ member, score }), score);
+    if (score === undefined) return undefined;
+    const { indexed } = this.#members;
+    if (indexed === undefined) return this.countBefore(before({ member, score }), score);
+    this.#chargeOrder();
+    return indexed.rankedBefore(score, member);
   }
 
   /** The number of members before the bound. `tie`: the only score at which it compares them. */
@@ -134,6 +139,14 @@ export class SortedSet implements Collection {
         (score, memberOf) => bound.isAfter(score, memberOf),
         name === undefined || tie === undefined ? undefined : { detail: tie, name },
       );
+    }
+    if (bound.member === undefined) {
+      // Such a bound is behind all members up to some score, so they need not be sorted.
+      let count = 0;
+      this.#members.visit((bytes, start, end, _, score) => {
+        if (bound.isAfter(score as number, () => toBuffer(bytes.subarray(start, end)))) count++;
+      });
+      return count;
     }
     const members = this.#inOrder();
     const end = members.findIndex(({ score, member }) => !bound.isAfter(score, () => member));
@@ -194,14 +207,14 @@ export class SortedSet implements Collection {
     const { many: indexed } = this.#members;
     const { budget } = this.data.owner;
     let visited = 0;
-    if (indexed === undefined) {
+    if (end > first && indexed === undefined) {
       this.#inOrder()
         .slice(first, end)
         .every(({ score, member }) => {
           visited++;
           return onMember(score, member);
         });
-    } else if (end > first) {
+    } else if (end > first && indexed !== undefined) {
       const onElement = ({ name, detail }: Element): boolean => {
         visited++;
         return onMember(detail as number, name) && visited < end - first;

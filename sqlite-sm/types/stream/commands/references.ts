@@ -16,7 +16,9 @@ const policies = ['keepref', 'delref', 'acked'] as const;
 export type Policy = (typeof policies)[number];
 
 export function parsePolicy(option: Buffer): Policy | undefined {
-  return policies.find((word) => isWord(option, word));
+  for (let at = 0; at < policies.length; at++)
+    if (isWord(option, policies[at]!)) return policies[at];
+  return undefined;
 }
 
 export const policyArgument: arg.Argument = arg.oneOfTokens('condition', policies, arg.optional);
