@@ -20,7 +20,7 @@ import { backupUploader, type EncryptionArguments } from './buckets.js';
 import { checkFreeSpace, onDisk } from './disk-error.js';
 import { inMebibytes, Progress } from './progress.js';
 import { fieldsOf } from './reply-fields.js';
-import { withReplica } from './snapshot.js';
+import { withReplica } from './with-replica.js';
 
 export interface BackupArguments extends AccessArguments, EncryptionArguments {
   /** A directory or `s3://bucket/path` that does not exist yet. */

@@ -12,6 +12,7 @@ import type {
 } from '../metadata/index.js';
 import { type Diagnosis, diagnosisByStatus } from '../monitoring/index.js';
 import { inMebibytes, progressText } from './progress.js';
+import { table } from './table.js';
 
 export function statusText(status: ClusterStatus | Diagnosis): string {
   if (status.removedServer !== undefined) return problemsText(status);
@@ -194,17 +195,4 @@ function groupRow({ group, slots, leader, replicas }: GroupStatus): string[] {
 
 function rangesText(slots: GroupStatus['slots']): string {
   return slots.map(([first, last]) => (first === last ? `${first}` : `${first}-${last}`)).join(',');
-}
-
-/** A longer cell, such as the slots of a group after balancing, does not widen the other rows. */
-const paddedWidthMax = 100;
-
-export function table(rows: readonly (readonly string[])[]): string[] {
-  const widths = rows[0]!.map((_, at) => Math.max(...rows.map((row) => row[at]!.length)));
-  return rows.map((row) =>
-    row
-      .map((text, at) => text.padEnd(Math.min(widths[at]!, paddedWidthMax)))
-      .join('  ')
-      .trimEnd(),
-  );
 }

@@ -49,7 +49,7 @@ import { writeCsv } from './load/write-csv.js';
 import { writeJsonLines } from './load/write-export.js';
 import { bytesToRead, inMebibytes, Progress } from './progress.js';
 import { receiveRdbFile } from './rdb-receiver.js';
-import { withReplica } from './snapshot.js';
+import { withReplica } from './with-replica.js';
 
 export interface ExportArguments extends ServerArguments, ArgumentsOf<typeof exportOptions> {
   /** Does not exist yet. */

@@ -15,8 +15,8 @@ import {
   passwordPath,
 } from './data-directory.js';
 import { UsageError } from './exit.js';
+import { runningProcess } from './running-process.js';
 import { shellWord } from './shell-word.js';
-import { runningProcess } from './stop.js';
 
 const clusterDirectories = [localClusterDirectory, checkoutClusterDirectory];
 

@@ -9,9 +9,9 @@ import { AdminError, ask, askLeader } from '../cluster/index.js';
 import { type Address, parseAddress } from '../options/index.js';
 import { type AccessArguments, accessOf } from './access.js';
 import { flag } from './arguments.js';
-import { table } from './cluster-text.js';
 import { findReplica, groupOption, replicaOptions } from './find-server.js';
 import { fieldsOf } from './reply-fields.js';
+import { table } from './table.js';
 
 interface ConnectArguments extends AccessArguments {
   readonly connect: string;

@@ -29,9 +29,9 @@ import { fullDiskError } from './disk-error.js';
 import { UsageError } from './exit.js';
 import { type Connected, findServer } from './find-server.js';
 import { buildPastCluster } from './history/index.js';
-import { type InitArguments, layoutSize, serverAddresses } from './init.js';
+import { type InitArguments, layoutSize, serverAddresses } from './layout-arguments.js';
 import { Progress } from './progress.js';
-import { withReplica } from './snapshot.js';
+import { withReplica } from './with-replica.js';
 
 export interface RestoreArguments
   extends Omit<InitArguments, 'groups'>,

@@ -1,10 +1,9 @@
 // `holt snapshot`: has one replica take a snapshot now, and prints its directory when it is
 // complete.
 
-import { AdminClient, type AdminReply, AdminReplyError } from '../cluster/index.js';
-import { DirectoryError } from '../disk/index.js';
-import { parseAddress } from '../options/index.js';
-import { type AccessArguments, accessOf } from './access.js';
+import type { AdminReply } from '../cluster/index.js';
+import type { AccessArguments } from './access.js';
+import { withReplica } from './with-replica.js';
 
 export interface SnapshotArguments extends AccessArguments {
   /** `host:port` for clients. */
@@ -16,35 +15,6 @@ export async function runSnapshot(args: SnapshotArguments): Promise<void> {
   const words = ['HOLT', 'SNAPSHOT', ...(args.hold ? ['HOLD'] : [])];
   const reply = await withReplica(args, (client) => client.command(...words));
   process.stdout.write(`${snapshotLine(reply, args.hold)}\n`);
-}
-
-/**
- * Connects to one replica, for requests without a time limit: a snapshot copies all data. Throws
- * `DirectoryError`, also for errors of the connection in `use`.
- */
-export async function withReplica<Result>(
-  args: AccessArguments & Pick<SnapshotArguments, 'connect'>,
-  use: (client: AdminClient) => Promise<Result>,
-  answerMs = 0,
-): Promise<Result> {
-  const address = parseAddress(args.connect);
-  if (address === undefined) throw new DirectoryError(`"${args.connect}" is not host:port`);
-  const access = accessOf(args);
-  let client: AdminClient | undefined;
-  try {
-    client = await AdminClient.connect(address.host, address.port, access, answerMs);
-    return await use(client);
-  } catch (cause) {
-    if (cause instanceof DirectoryError) throw cause;
-    const { message } = cause as Error;
-    const text =
-      cause instanceof AdminReplyError
-        ? message.replace(/^ERR /, '')
-        : `no answer from ${args.connect}: ${message}`;
-    throw new DirectoryError(text, { cause });
-  } finally {
-    client?.close();
-  }
 }
 
 /** Describes the snapshot of a RESP2 reply, where a map is a list of names and values. */

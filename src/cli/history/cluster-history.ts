@@ -13,7 +13,7 @@ import { DirectoryError } from '../../disk/index.js';
 import type { HistoryEvent } from '../../group/index.js';
 import { readShards } from '../backup.js';
 import { DiskError } from '../disk-error.js';
-import { withReplica } from '../snapshot.js';
+import { withReplica } from '../with-replica.js';
 import {
   answerMs,
   type DownloadOptions,

@@ -4,9 +4,9 @@ import { clusterEvents, earliestCommonMs } from '../../cluster/index.js';
 import { DirectoryError } from '../../disk/index.js';
 import { quoted } from '../../statistics/index.js';
 import { type ArchiveReader, findArchive } from '../archive/index.js';
-import { table } from '../cluster-text.js';
 import { findServer, type ServerArguments } from '../find-server.js';
 import { durationText } from '../progress.js';
+import { table } from '../table.js';
 import { type ClusterHistory, leaseHistory } from './cluster-history.js';
 import { archiveOf } from './past-cluster.js';
 

@@ -19,7 +19,7 @@ import type { HistoryOffer } from '../../group/index.js';
 import type { AccessArguments } from '../access.js';
 import { checkFreeSpace, onDisk } from '../disk-error.js';
 import type { Progress } from '../progress.js';
-import { withReplica } from '../snapshot.js';
+import { withReplica } from '../with-replica.js';
 
 export type ReplicaAddress = AccessArguments & { readonly connect: string };
 

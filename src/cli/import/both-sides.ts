@@ -4,7 +4,7 @@ import { databaseCount } from '../../../sqlite-sm/internal.js';
 import { DirectoryError } from '../../disk/index.js';
 import type { AccessArguments } from '../access.js';
 import { Progress } from '../progress.js';
-import { withReplica } from '../snapshot.js';
+import { withReplica } from '../with-replica.js';
 import { Endpoint } from './endpoint.js';
 import { Source, type SourceArguments } from './source.js';
 import { checkBasePort } from './target.js';

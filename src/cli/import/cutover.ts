@@ -6,7 +6,7 @@
 
 import { DirectoryError } from '../../disk/index.js';
 import type { AccessArguments } from '../access.js';
-import { withReplica } from '../snapshot.js';
+import { withReplica } from '../with-replica.js';
 import { type SideArguments, withBothSides } from './both-sides.js';
 import { recordOf } from './cutover-record.js';
 import { Endpoint } from './endpoint.js';

@@ -8,7 +8,7 @@
 import { clampFieldTimes, sealPayload } from '../../../sqlite-sm/internal.js';
 import { DirectoryError } from '../../disk/index.js';
 import { Progress } from '../progress.js';
-import { withReplica } from '../snapshot.js';
+import { withReplica } from '../with-replica.js';
 import { type SideArguments, withBothSides } from './both-sides.js';
 import { runCheck } from './check.js';
 import { batchBytes, batchKeys, Endpoint } from './endpoint.js';

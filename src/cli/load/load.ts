@@ -12,7 +12,7 @@ import { fieldOf } from '../../options/index.js';
 import { UsageError } from '../exit.js';
 import { Endpoint, isError } from '../import/endpoint.js';
 import { isSourceUrl } from '../import/source.js';
-import { withReplica } from '../snapshot.js';
+import { withReplica } from '../with-replica.js';
 import { peek } from './chunks.js';
 import { openCsv } from './csv/source.js';
 import { decode } from './encoding.js';

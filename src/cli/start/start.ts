@@ -29,7 +29,7 @@ import {
 import { assertUnused, ownAddress, serve, sizeThreadPool } from '../../server/index.js';
 import type { ArgumentsOf } from '../arguments.js';
 import { defaultDirectory, passwordPath } from '../data-directory.js';
-import { layoutSize } from '../init.js';
+import { layoutSize } from '../layout-arguments.js';
 import { checkNotCutShort } from '../recover.js';
 import { chooseAddress, defaultPort } from './address.js';
 import { bannerText, reportRedundancy, say } from './banner.js';

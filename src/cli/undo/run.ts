@@ -15,7 +15,7 @@ import { checkBasePort } from '../import/target.js';
 import { Progress } from '../progress.js';
 import { say } from '../say.js';
 import { shellWord } from '../shell-word.js';
-import { withReplica } from '../snapshot.js';
+import { withReplica } from '../with-replica.js';
 import type { UndoArguments } from './options.js';
 import { isSavedPast, readSavedPast, type SavedPast, savePast } from './saved-past.js';
 import { Scope } from './scope.js';

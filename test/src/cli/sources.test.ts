@@ -5,7 +5,7 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { initCluster } from '../../../src/admin/init.js';
 import { runExport } from '../../../src/cli/export.js';
-import { serverAddresses } from '../../../src/cli/init.js';
+import { serverAddresses } from '../../../src/cli/layout-arguments.js';
 import { runRecover } from '../../../src/cli/recover.js';
 import { runRestore } from '../../../src/cli/restore.js';
 import { readIdentity, serverOf } from '../../../src/datadir/identity.js';

@@ -11,7 +11,7 @@ import { DirectoryError } from '../../../disk/index.js';
 import { type Address, addressText, parseAddress } from '../../../options/index.js';
 import { type AccessArguments, accessOf } from '../../access.js';
 import { say } from '../../say.js';
-import { withReplica } from '../../snapshot.js';
+import { withReplica } from '../../with-replica.js';
 import { timeoutMsOf } from '../cutover.js';
 import { parseRecord } from '../cutover-record.js';
 import type { Endpoint } from '../endpoint.js';
