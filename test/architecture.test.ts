@@ -21,16 +21,32 @@ const sourceFolders = [
   'bench',
   'scripts',
 ];
-/** The folders of `src/`. Each may import only those of earlier levels. */
+/** The folders of `src/`, and the parts of its two subjects. Each may import only earlier levels. */
 const serverLevels = [
   ['client', 'disk', 'object-store', 'options', 'statistics', 'threads', 'users'],
-  ['cluster', 'link', 'remote-backups'],
-  ['backups', 'datadir', 'export', 'metadata', 'pubsub', 'transactions'],
-  ['search'],
+  ['backup/remote', 'cluster', 'link'],
+  ['backup/schedule', 'datadir', 'metadata', 'migration/export', 'pubsub', 'transactions'],
+  ['init', 'search', 'tooling'],
   ['config', 'frontend', 'group'],
-  ['admin', 'monitoring'],
-  ['archive', 'server'],
+  ['backup/offline', 'monitoring'],
+  ['backup/archive', 'server'],
+  ['backup/take', 'migration/import'],
+  ['backup/restore', 'migration/load'],
+  ['backup/undo', 'migration/export-file'],
   ['cli', 'testing'],
+];
+/**
+ * Only the commands of `holt` use these. They have no `index.ts`, because a command is loaded when
+ * it is called, and an index would make the start of a server load all of them.
+ */
+const commandFolders = [
+  'backup/restore',
+  'backup/take',
+  'backup/undo',
+  'migration/export-file',
+  'migration/import',
+  'migration/load',
+  'tooling',
 ];
 /** The same for `sqlite-sm/`. */
 const machineLevels = [
@@ -99,7 +115,7 @@ const guardedFolders = [
   'raft/net',
   'raft/node',
   'sqlite-sm',
-  ...serverLayers.map((name) => `src/${name}`),
+  ...serverLayers.filter((name) => !commandFolders.includes(name)).map((name) => `src/${name}`),
 ];
 
 interface SourceFile {
@@ -172,14 +188,14 @@ const layers: readonly { readonly folder: string; readonly may: readonly RegExp[
   },
   // These two are loaded beside the bundle, so anything else of Holt would be loaded twice.
   { folder: 'src/object-store', may: [/^(@aws-sdk\/client-s3|age-encryption)$/, /^node:/] },
-  { folder: 'src/remote-backups', may: [/^src\/object-store\//, /^node:/] },
+  { folder: 'src/backup/remote', may: [/^src\/object-store\//, /^node:/] },
   ...serverLayers.map((name) => ({
     folder: `src/${name}`,
     may: [
       ...foldersBelow(name).map((lower) => new RegExp(`^src/${lower}/`)),
       /^(resp|raft|sqlite-sm)\/internal\.ts$/,
       /^resp\/text\/index\.ts$/,
-      ...(name === 'cli' ? [/^papaparse$/, /^@exodus\/bytes\//] : []),
+      ...(name === 'migration/load' ? [/^papaparse$/, /^@exodus\/bytes\//] : []),
       // The thread of the databases loads only what it needs.
       ...(name === 'disk' ? [/^(raft\/effects|sqlite-sm\/storage\/disk)\/index\.ts$/] : []),
       /^(pino|yargs|redis-parser)$/,
@@ -409,7 +425,7 @@ describe('Architecture', () => {
   it('every source file is used', () => {
     const imported = new Set(files.flatMap(({ imports }) => imports));
     const entries =
-      /^(src\/main|src\/testing\/server-main|src\/server\/threads\/worker-main|raft\/effects\/nodejs-(?:writer|watchdog)-worker|src\/disk\/(?:disk|check)-worker|src\/monitoring\/(?:console|page)\/browser\/main|src\/export\/export-worker|src\/cli\/(?:backup|founding)-process|src\/backups\/launcher-process|cluster-scripts\/main|bench\/(?:(?:beyond-memory|failures|floor|group|load|soak)\/)?main|bench\/vectors\/waiting-client|src\/group\/search\/link-worker|(?:examples|scripts)\/.*|bench\/.*\.bench|.*\/index)\.ts$/;
+      /^(src\/main|src\/testing\/server-main|src\/server\/threads\/worker-main|raft\/effects\/nodejs-(?:writer|watchdog)-worker|src\/disk\/(?:disk|check)-worker|src\/monitoring\/(?:console|page)\/browser\/main|src\/migration\/export\/export-worker|src\/backup\/(?:take\/backup|restore\/founding|schedule\/launcher)-process|cluster-scripts\/main|bench\/(?:(?:beyond-memory|failures|floor|group|load|soak)\/)?main|bench\/vectors\/waiting-client|src\/group\/search\/link-worker|(?:examples|scripts)\/.*|bench\/.*\.bench|.*\/index)\.ts$/;
     for (const { path } of sources) {
       assert(imported.has(path) || entries.test(path), `Nobody imports ${path}: delete it`);
     }

@@ -11,8 +11,8 @@ import type {
   SlotMoveStatus,
 } from '../metadata/index.js';
 import { type Diagnosis, diagnosisByStatus } from '../monitoring/index.js';
-import { inMebibytes, progressText } from './progress.js';
-import { table } from './table.js';
+import { inMebibytes, progressText } from '../tooling/progress.js';
+import { table } from '../tooling/table.js';
 
 export function statusText(status: ClusterStatus | Diagnosis): string {
   if (status.removedServer !== undefined) return problemsText(status);

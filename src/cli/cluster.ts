@@ -11,12 +11,17 @@ import { resolveOptions } from '../config/index.js';
 import { DirectoryError } from '../disk/index.js';
 import type { ClusterStatus, Preview } from '../metadata/index.js';
 import type { Diagnosis } from '../monitoring/index.js';
-import { accessOf } from './access.js';
-import { flag } from './arguments.js';
+import { accessOf } from '../tooling/access.js';
+import { flag } from '../tooling/arguments.js';
+import { withExitCode1 } from '../tooling/exit.js';
+import {
+  connectOptions,
+  findServer,
+  type Search,
+  type ServerArguments,
+} from '../tooling/find-server.js';
 import { type AskedServer, askCluster, isUnknownSubcommand, type Words } from './cluster-report.js';
 import { movesText, previewText, problemsText, statusText } from './cluster-text.js';
-import { withExitCode1 } from './exit.js';
-import { connectOptions, findServer, type Search, type ServerArguments } from './find-server.js';
 import { freedText, freeSlots } from './free-slots.js';
 import { initFirstServer, initOwnServer } from './init.js';
 import { requireAddress } from './members.js';

@@ -2,17 +2,17 @@
 // docs/cli.md are made from them.
 
 import type { Argv } from 'yargs';
-import { accessOptions } from './access.js';
-import { runAdopt } from './adopt.js';
-import { flag } from './arguments.js';
-import { runBackup } from './backup.js';
-import { decryptionOptions, encryptionOptions } from './buckets.js';
-import { clusterCommands, printStatus } from './cluster.js';
-import { commandsOf } from './command-tree.js';
-import { completionScript, shells } from './completion.js';
-import { printConsoleAddress } from './console-address.js';
-import { UsageError, withExitCode1 } from './exit.js';
-import { exportOptions, runExport } from './export.js';
+import { runHistory, untilOption } from '../backup/restore/history/index.js';
+import { runRecover } from '../backup/restore/recover.js';
+import { runRestore } from '../backup/restore/restore.js';
+import { runVerify } from '../backup/restore/verify.js';
+import { runBackup } from '../backup/take/backup.js';
+import { undoOptions } from '../backup/undo/options.js';
+import { exportOptions, runExport } from '../migration/export-file/export.js';
+import { accessOptions } from '../tooling/access.js';
+import { flag } from '../tooling/arguments.js';
+import { decryptionOptions, encryptionOptions } from '../tooling/buckets.js';
+import { UsageError, withExitCode1 } from '../tooling/exit.js';
 import {
   connectOptions,
   directoryOption,
@@ -23,23 +23,23 @@ import {
   findTokenDirectory,
   groupOption,
   replicaOptions,
-} from './find-server.js';
+} from '../tooling/find-server.js';
+import { secondsOption } from '../tooling/seconds-option.js';
+import { runAdopt } from './adopt.js';
+import { clusterCommands, printStatus } from './cluster.js';
+import { commandsOf } from './command-tree.js';
+import { completionScript, shells } from './completion.js';
+import { printConsoleAddress } from './console-address.js';
 import { runHealth } from './health.js';
-import { runHistory, untilOption } from './history/index.js';
-import { importCommands } from './import/commands.js';
+import { importCommands } from './import-commands.js';
 import { runInit } from './init.js';
 import { membersCommands } from './members.js';
-import { runRecover } from './recover.js';
-import { runRestore } from './restore.js';
-import { secondsOption } from './seconds-option.js';
 import { commandLineOptions, runServer } from './server.js';
 import { shellOptions } from './shell/options.js';
 import { runSnapshot } from './snapshot.js';
 import { runToken } from './start/secrets.js';
 import { runStart, startOptions } from './start/start.js';
 import { runStop } from './stop.js';
-import { undoOptions } from './undo/options.js';
-import { runVerify } from './verify.js';
 
 /** For commands that rewrite a directory, and therefore never look for one. */
 const requiredDirectory = {
@@ -235,7 +235,7 @@ export function holtCommands(program: Argv): Argv {
       'undo',
       'Bring back keys, indexes and functions of an earlier time into the running cluster',
       (command) => command.options(undoOptions),
-      async (args) => (await import('./undo/run.js')).runUndo(args),
+      async (args) => (await import('../backup/undo/run.js')).runUndo(args),
     )
     .command(
       'restore',

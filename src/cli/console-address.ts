@@ -10,11 +10,11 @@ import {
   parseAddress,
   parseBind,
 } from '../options/index.js';
-import { accessHint, accessOf } from './access.js';
+import { accessHint, accessOf } from '../tooling/access.js';
+import { UsageError } from '../tooling/exit.js';
+import type { Connected, ServerArguments } from '../tooling/find-server.js';
+import { fieldsOf } from '../tooling/reply-fields.js';
 import { blockedPortWarning } from './browser-ports.js';
-import { UsageError } from './exit.js';
-import type { Connected, ServerArguments } from './find-server.js';
-import { fieldsOf } from './reply-fields.js';
 
 /** Throws `DirectoryError`. */
 export async function printConsoleAddress(server: Connected<ServerArguments>): Promise<void> {

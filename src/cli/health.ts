@@ -4,10 +4,10 @@ import http from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ask as askServer } from '../cluster/index.js';
 import { type Address, addressText, parseAddress, parseBind } from '../options/index.js';
-import { accessHint, accessOf } from './access.js';
-import { UsageError } from './exit.js';
-import { findServer, type ServerArguments } from './find-server.js';
-import { fieldsOf } from './reply-fields.js';
+import { accessHint, accessOf } from '../tooling/access.js';
+import { UsageError } from '../tooling/exit.js';
+import { findServer, type ServerArguments } from '../tooling/find-server.js';
+import { fieldsOf } from '../tooling/reply-fields.js';
 
 export interface HealthArguments extends ServerArguments {
   /** `host:port` of the HTTP port. */

@@ -1,10 +1,10 @@
 // `holt init`: checks its arguments and creates a cluster.
 
-import { initCluster, makeServer, newSecret, warnOfPorts } from '../admin/index.js';
 import { newIdentities } from '../datadir/index.js';
+import { initCluster, makeServer, newSecret, warnOfPorts } from '../init/index.js';
 import type { ServerOptions } from '../options/index.js';
 import { founderAddress } from '../server/index.js';
-import { type InitArguments, layoutSize, serverAddresses } from './layout-arguments.js';
+import { type InitArguments, layoutSize, serverAddresses } from '../tooling/layout-arguments.js';
 
 export function runInit(args: InitArguments): void {
   for (const directory of initCluster(args.dir, serverAddresses(args), layoutSize(args))) {

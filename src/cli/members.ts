@@ -7,11 +7,11 @@ import type { Argv } from 'yargs';
 import type { Access, AdminReply } from '../cluster/index.js';
 import { AdminError, ask, askLeader } from '../cluster/index.js';
 import { type Address, parseAddress } from '../options/index.js';
-import { type AccessArguments, accessOf } from './access.js';
-import { flag } from './arguments.js';
-import { findReplica, groupOption, replicaOptions } from './find-server.js';
-import { fieldsOf } from './reply-fields.js';
-import { table } from './table.js';
+import { type AccessArguments, accessOf } from '../tooling/access.js';
+import { flag } from '../tooling/arguments.js';
+import { findReplica, groupOption, replicaOptions } from '../tooling/find-server.js';
+import { fieldsOf } from '../tooling/reply-fields.js';
+import { table } from '../tooling/table.js';
 
 interface ConnectArguments extends AccessArguments {
   readonly connect: string;

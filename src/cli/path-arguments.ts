@@ -1,14 +1,14 @@
 // Refuses an address, such as host:/backups, in any argument of a command that takes a path.
 
 import { serversIn } from '../datadir/index.js';
+import { isSourceUrl } from '../migration/import/source.js';
 import {
   isBackupLocation,
   looksLikeAddress,
   notABackupLocationText,
   notAPathText,
 } from '../options/index.js';
-import { UsageError } from './exit.js';
-import { isSourceUrl } from './import/source.js';
+import { UsageError } from '../tooling/exit.js';
 
 type Arguments = Readonly<Record<string, unknown>> & { readonly _: readonly unknown[] };
 

@@ -4,7 +4,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AdminError, parseServerAddress } from '../cluster/index.js';
 import type { ClusterStatus } from '../metadata/index.js';
-import { say } from './say.js';
+import { say } from '../tooling/say.js';
 
 export interface ResizedCluster {
   /** Throws `AdminError`, as does `change`. */

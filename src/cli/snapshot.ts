@@ -2,8 +2,8 @@
 // complete.
 
 import type { AdminReply } from '../cluster/index.js';
-import type { AccessArguments } from './access.js';
-import { withReplica } from './with-replica.js';
+import type { AccessArguments } from '../tooling/access.js';
+import { withReplica } from '../tooling/with-replica.js';
 
 export interface SnapshotArguments extends AccessArguments {
   /** `host:port` for clients. */

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readIdentity } from '../datadir/index.js';
 import { DirectoryError, lockForReading } from '../disk/index.js';
-import { hasDirectory, runningProcess } from './running-process.js';
+import { hasDirectory, runningProcess } from '../tooling/running-process.js';
 
 /** After this time the command says what it waits for. It never gives up: saving takes time. */
 const patienceMs = 15_000;

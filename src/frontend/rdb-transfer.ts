@@ -10,7 +10,7 @@
 
 import { randomBytes } from 'node:crypto';
 import type { Timers } from '../../raft/internal.js';
-import type { ExportRequest, Exports } from '../export/index.js';
+import type { ExportRequest, Exports } from '../migration/export/index.js';
 
 /** A connection that carries no replies any more. */
 export interface ByteStream {

@@ -17,7 +17,7 @@ import type {
   SearchStatistics,
   SlotRange,
 } from '../../sqlite-sm/internal.js';
-import type { ArchiveFacts, BackupFacts } from '../backups/index.js';
+import type { ArchiveFacts, BackupFacts } from '../backup/schedule/index.js';
 import type {
   ClusterProblems,
   ClusterReport,
@@ -26,7 +26,6 @@ import type {
   Standing,
   Topology,
 } from '../cluster/index.js';
-import type { Exports, RedisReplicas } from '../export/index.js';
 import type { KeyCounts, PendingCommand, WriteFlowReport } from '../link/index.js';
 import type {
   Answer,
@@ -35,6 +34,7 @@ import type {
   HandOver,
   SlotProgress,
 } from '../metadata/index.js';
+import type { Exports, RedisReplicas } from '../migration/export/index.js';
 import type { Settings } from '../options/index.js';
 import type {
   AccessLog,

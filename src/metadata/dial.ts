@@ -10,7 +10,7 @@ export const mapTopic = 0;
 export const messagesTopic = 1;
 /** … the wish of a replica to lead its group (`hand-over.ts`) … */
 export const handOverTopic = 2;
-/** … and snapshots for scheduled backups (`src/backups/`). */
+/** … and snapshots for scheduled backups (`src/backup/schedule/`). */
 export const backupTopic = 3;
 
 export function dialMetadata(

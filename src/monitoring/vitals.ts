@@ -1,7 +1,7 @@
 // How a server is, as plain data: what the dashboard shows of it. Servers ask each other for it, so
 // a later release may add fields, and changes none.
 
-import type { ArchiveFacts } from '../backups/index.js';
+import type { ArchiveFacts } from '../backup/schedule/index.js';
 import type { ThreadLoad } from '../frontend/index.js';
 import type { HotKey } from '../statistics/index.js';
 import type { ReplicaDetails, SlowCommand } from './metrics/index.js';

@@ -1,6 +1,6 @@
 // Which replicas a scheduled backup asks for their snapshots.
 
-import type { BackupLayout } from '../backups/index.js';
+import type { BackupLayout } from '../backup/schedule/index.js';
 import { type ClusterView, isOutvoted, type PlacedReplica } from '../cluster/index.js';
 import { metadataMember } from '../metadata/index.js';
 

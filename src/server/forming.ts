@@ -9,7 +9,7 @@ import {
   nodeEffects,
   nodeFiles,
 } from '../../raft/internal.js';
-import { FoundingData, makeServer } from '../admin/index.js';
+import { FoundingData } from '../backup/offline/index.js';
 import { busPortOffset, candidateText, type Introduction } from '../cluster/index.js';
 import { foundersOf, isFoundingPermitted } from '../config/index.js';
 import {
@@ -22,6 +22,7 @@ import {
 } from '../datadir/index.js';
 import { DirectoryError } from '../disk/index.js';
 import type { Logger } from '../group/index.js';
+import { makeServer } from '../init/index.js';
 import {
   baseAddressText,
   Founder,

@@ -9,14 +9,14 @@ import type {
   FoundingData,
   FoundingJob,
   FoundingJobMessage,
-} from '../admin/index.js';
+} from '../backup/offline/index.js';
 import { parseServerAddress } from '../cluster/index.js';
 import { foundersOf } from '../config/index.js';
 import type { Logger } from '../group/index.js';
 import type { FoundingSource } from '../metadata/index.js';
 import type { ServerOptions } from '../options/index.js';
 
-const program = new URL('../cli/founding-process.js', import.meta.url);
+const program = new URL('../backup/restore/founding-process.js', import.meta.url);
 const progressPeriodMs = 10_000;
 
 /** Undefined without the option. */

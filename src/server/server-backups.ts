@@ -18,7 +18,7 @@ import {
   readHookOutcome,
   reserveBytes,
   SnapshotPort,
-} from '../backups/index.js';
+} from '../backup/schedule/index.js';
 import { type ClusterView, type ServerRecord, within } from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
 import { borrowedBytesIn, type Logger, memoryBudget } from '../group/index.js';

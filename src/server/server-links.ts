@@ -8,10 +8,15 @@ import {
   nodeTimers,
 } from '../../raft/internal.js';
 import type { ClusterView, ServerRecord } from '../cluster/index.js';
-import { Exports, type ExportsOptions, exportTopic, RedisReplicas } from '../export/index.js';
 import type { Logger } from '../group/index.js';
 import type { Connect } from '../link/index.js';
 import { dialMetadata, messagesTopic, metadataMember } from '../metadata/index.js';
+import {
+  Exports,
+  type ExportsOptions,
+  exportTopic,
+  RedisReplicas,
+} from '../migration/export/index.js';
 import { MessageHub } from '../pubsub/index.js';
 import type { RunningReplica } from './replica/replica.js';
 

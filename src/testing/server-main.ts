@@ -1,7 +1,7 @@
 // The program of a server that `start()` runs. It does not outlive its parent.
 
-import { initCluster } from '../admin/index.js';
 import { resolveOptions, suggestion } from '../config/index.js';
+import { initCluster } from '../init/index.js';
 import { optionRows } from '../options/index.js';
 import { type Server, serve } from '../server/index.js';
 import type { Answer, Request } from './messages.js';

@@ -5,7 +5,7 @@ import fs from 'node:fs';
 import net from 'node:net';
 import os from 'node:os';
 import { join } from 'node:path';
-import { exportsMax } from '../../src/export/index.js';
+import { exportsMax } from '../../src/migration/export/index.js';
 import { makeAuthority, makeCertificate } from '../certificates.js';
 import { ClusterUnderTest, runHolt, type ServerUnderTest } from './cluster-under-test.js';
 import { eventually } from './eventually.js';

@@ -15,14 +15,14 @@ import {
   takeSlotsArgs,
   versionOfCommand,
 } from '../../sqlite-sm/index.js';
-import { translate } from '../../src/cli/import/follow/translation.js';
+import { translate } from '../../src/migration/import/follow/translation.js';
 import {
   encodeBatch,
   MachineHarness,
   makeDirectory,
   toBuffer,
 } from '../sqlite-sm/machine-fixture.js';
-import { scopeOf } from '../src/cli/follow/fixture.js';
+import { scopeOf } from '../src/migration/import/follow/fixture.js';
 import { eventually } from './eventually.js';
 import { type Family, families, formsOf, startMs, timeStepMs } from './option-orders/forms.js';
 import { type OracleName, RedisOracle } from './redis-oracle.js';

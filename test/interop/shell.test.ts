@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
-import { shellWord } from '../../src/cli/shell-word.js';
+import { shellWord } from '../../src/tooling/shell-word.js';
 import { makeCertificate } from '../certificates.js';
 import { eventually } from './eventually.js';
 import { freeBasePorts } from './free-ports.js';

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import type { Options } from 'yargs';
-import { accessOptions } from '../../src/cli/access.js';
 import { type CommandNode, flagOf } from '../../src/cli/command-tree.js';
+import { accessOptions } from '../../src/tooling/access.js';
 
 type Argument = readonly [name: string, meaning: string];
 

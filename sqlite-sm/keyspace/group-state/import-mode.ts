@@ -1,4 +1,4 @@
-// The state of a group while `holt import --follow` runs (src/cli/import/README.md). Only the
+// The state of a group while `holt import --follow` runs (src/migration/import/README.md). Only the
 // importer writes then, nothing expires or is evicted, and no slots move. `holt failback` uses the
 // same state to close a group for writes.
 

@@ -1,5 +1,5 @@
 // The effects of a group's entries for one Redis replica: commands in RESP, and between them the
-// marks that order them with those of other groups (src/export/follow/merge.ts).
+// marks that order them with those of other groups (src/migration/export/follow/merge.ts).
 
 import { Buffer } from 'node:buffer';
 import { encodeReply } from '../../../resp/internal.js';

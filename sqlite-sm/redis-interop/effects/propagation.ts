@@ -1,4 +1,5 @@
-// Derives the effects of applied commands for Redis replicas (src/export/follow/README.md).
+// Derives the effects of applied commands for Redis replicas
+// (src/migration/export/follow/README.md).
 //
 // Effects are undone with their command, cost no budget, and change no state. An error in deriving
 // them only disconnects the Redis replicas.

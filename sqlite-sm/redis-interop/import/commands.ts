@@ -1,4 +1,4 @@
-// The commands of `holt import --follow` (src/cli/import/README.md).
+// The commands of `holt import --follow` (src/migration/import/README.md).
 //
 // Except in IMPORT-PEEK, their keys only choose the group, and the slots that a two-phase commit
 // locks. A transaction of them over several groups takes effect only if all succeed.

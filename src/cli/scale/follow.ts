@@ -5,8 +5,8 @@ import { countSlots } from '../../../sqlite-sm/internal.js';
 import { AdminError } from '../../cluster/index.js';
 import type { ClusterStatus } from '../../metadata/index.js';
 import type { Diagnosis } from '../../monitoring/index.js';
+import { durationText, inMebibytes, Progress } from '../../tooling/progress.js';
 import { problemsText, refusalLines } from '../cluster-text.js';
-import { durationText, inMebibytes, Progress } from '../progress.js';
 import { isSettled } from '../settled.js';
 import type { RemoteCluster } from './remote-cluster.js';
 

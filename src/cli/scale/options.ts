@@ -1,8 +1,8 @@
 // The options of `holt cluster scale`.
 
 import type { InferredOptionTypes } from 'yargs';
-import { flag } from '../arguments.js';
-import { secondsOption } from '../seconds-option.js';
+import { flag } from '../../tooling/arguments.js';
+import { secondsOption } from '../../tooling/seconds-option.js';
 
 export const scaleOptions = {
   groups: {

@@ -1,7 +1,7 @@
 // The plan of `holt cluster scale`, as the operator reads it.
 
-import { inMebibytes } from '../progress.js';
-import { table } from '../table.js';
+import { inMebibytes } from '../../tooling/progress.js';
+import { table } from '../../tooling/table.js';
 import { type GroupShare, isEmpty, type ScalePlan } from './plan.js';
 
 type Column = readonly [title: string, cell: (share: GroupShare) => string];

@@ -9,7 +9,7 @@ import {
   type SlotGroups,
   slotsByGroup,
 } from '../../metadata/index.js';
-import { inMebibytes } from '../progress.js';
+import { inMebibytes } from '../../tooling/progress.js';
 import { groupWeights, type SlotWeights, totalOf } from './balance.js';
 import type { GroupChoice } from './groups.js';
 import { type SlotChoice, slotsByBytes, slotsByLoad, sumOf } from './slots.js';

@@ -10,11 +10,11 @@ import {
   type ServerCapacity,
 } from '../../metadata/index.js';
 import type { Diagnosis } from '../../monitoring/index.js';
+import { isConfirmed } from '../../tooling/confirmation.js';
+import { UsageError } from '../../tooling/exit.js';
+import { durationText } from '../../tooling/progress.js';
 import type { Words } from '../cluster-report.js';
 import { problemsText } from '../cluster-text.js';
-import { isConfirmed } from '../confirmation.js';
-import { UsageError } from '../exit.js';
-import { durationText } from '../progress.js';
 import { isSettled } from '../settled.js';
 import { checkSharding, isSafeToShard, shardingText } from '../sharding-check.js';
 import { follow, pausedError } from './follow.js';

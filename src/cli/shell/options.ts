@@ -2,8 +2,8 @@
 // command, such as `-1` or `007`, reach the server unchanged.
 
 import { parseArgs } from 'node:util';
-import { UsageError } from '../exit.js';
-import { connectOptions } from '../find-server.js';
+import { UsageError } from '../../tooling/exit.js';
+import { connectOptions } from '../../tooling/find-server.js';
 
 const ownOptions = {
   'no-tls': { type: 'boolean', describe: 'Connect without TLS, in spite of HOLT_TLS' },

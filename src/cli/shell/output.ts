@@ -10,7 +10,7 @@ import {
   type Value,
   visibleText,
 } from '../../../resp/text/index.js';
-import { accessHint } from '../access.js';
+import { accessHint } from '../../tooling/access.js';
 import { type Command, isReport } from './command.js';
 
 export type Format = 'raw' | 'json' | 'quoted' | 'pretty';

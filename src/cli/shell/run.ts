@@ -2,10 +2,10 @@
 
 import { isatty } from 'node:tty';
 import { parseAddress } from '../../options/index.js';
-import { accessHint, accessOf } from '../access.js';
+import { accessHint, accessOf } from '../../tooling/access.js';
+import { UsageError } from '../../tooling/exit.js';
+import { findServer } from '../../tooling/find-server.js';
 import { endWithReader } from '../closed-pipe.js';
-import { UsageError } from '../exit.js';
-import { findServer } from '../find-server.js';
 import { type Command, isSubscription, keywordAt } from './command.js';
 import { printHelp } from './help.js';
 import { commandOf, partsOf } from './input.js';

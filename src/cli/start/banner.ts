@@ -12,9 +12,9 @@ import {
   type ServerOptions,
 } from '../../options/index.js';
 import { holtVersion, type Server } from '../../server/index.js';
+import { defaultDirectory, passwordPath } from '../../tooling/data-directory.js';
+import { shellWord } from '../../tooling/shell-word.js';
 import { blockedPortWarning } from '../browser-ports.js';
-import { defaultDirectory, passwordPath } from '../data-directory.js';
-import { shellWord } from '../shell-word.js';
 import { serverPortStep } from './ports.js';
 import { storedSecrets } from './secrets.js';
 

@@ -10,16 +10,16 @@ import {
   newestMembership,
   type OpenSource,
   openOwnSources,
-} from '../../admin/index.js';
+} from '../../backup/offline/index.js';
+import { withIntactSnapshots } from '../../backup/restore/intact-sources.js';
+import { replaceReplicas } from '../../backup/restore/recover.js';
 import { allMembers, type ServerAddress } from '../../cluster/index.js';
 import { type Identity, readIdentity, serverOf } from '../../datadir/index.js';
 import { DirectoryError } from '../../disk/index.js';
 import { readMap } from '../../metadata/index.js';
 import { addressText } from '../../options/index.js';
-import { withIntactSnapshots } from '../intact-sources.js';
-import { Progress } from '../progress.js';
-import { replaceReplicas } from '../recover.js';
-import { shellWord } from '../shell-word.js';
+import { Progress } from '../../tooling/progress.js';
+import { shellWord } from '../../tooling/shell-word.js';
 
 /** `onChecked` is called before anything changes. Throws `DirectoryError` or `RaftError`. */
 export async function changeAddress(

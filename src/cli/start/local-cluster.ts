@@ -8,7 +8,7 @@ import { givenText, type Source } from '../../config/index.js';
 import { DirectoryError } from '../../disk/index.js';
 import { looksLikeAddress, optionRows, variableOf } from '../../options/index.js';
 import { watchNpmParent } from '../../server/index.js';
-import { localClusterDirectory } from '../data-directory.js';
+import { localClusterDirectory } from '../../tooling/data-directory.js';
 import { defaultPort } from './address.js';
 import { consoleDefault } from './console-default.js';
 

@@ -7,14 +7,14 @@
 import fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { nodeFiles } from '../../../raft/internal.js';
-import { makeServer } from '../../admin/index.js';
 import { busPortOffset, type ServerAddress } from '../../cluster/index.js';
 import { hasServer, newIdentities, readIdentity } from '../../datadir/index.js';
 import { DirectoryError, lockDirectory } from '../../disk/index.js';
+import { makeServer } from '../../init/index.js';
 import { metadataDirectory, readMap } from '../../metadata/index.js';
 import type { ServerOptions } from '../../options/index.js';
 import { founderAddress } from '../../server/index.js';
-import { defaultDirectory } from '../data-directory.js';
+import { defaultDirectory } from '../../tooling/data-directory.js';
 import { tryListening } from './ports.js';
 import { storedSecrets } from './secrets.js';
 

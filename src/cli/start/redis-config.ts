@@ -13,7 +13,7 @@ import {
   redisLogLevels,
   resolveUnlessAddress,
 } from '../../options/index.js';
-import { defaultDirectory } from '../data-directory.js';
+import { defaultDirectory } from '../../tooling/data-directory.js';
 import { defaultUserPassword, verdictOnPassword } from './redis-default-user.js';
 import { type Verdict, verdictOn, verdictOnModule } from './redis-directives.js';
 

@@ -11,7 +11,7 @@ import { ask, newBusSecret } from '../../cluster/index.js';
 import { readIdentity, serverDirectory, serverIn } from '../../datadir/index.js';
 import { DirectoryError, firstLine, readFileIfExists } from '../../disk/index.js';
 import type { Address } from '../../options/index.js';
-import { passwordPath } from '../data-directory.js';
+import { passwordPath } from '../../tooling/data-directory.js';
 
 /** Each is empty when there is none. */
 export interface Secrets {

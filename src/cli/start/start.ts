@@ -6,6 +6,7 @@
 //                              └─ loopback or --new ▶ create a cluster
 
 import { existsSync } from 'node:fs';
+import { checkNotCutShort } from '../../backup/restore/recover.js';
 import {
   assertFounders,
   givenText,
@@ -27,10 +28,9 @@ import {
   type ServerOptions,
 } from '../../options/index.js';
 import { assertUnused, ownAddress, serve, sizeThreadPool } from '../../server/index.js';
-import type { ArgumentsOf } from '../arguments.js';
-import { defaultDirectory, passwordPath } from '../data-directory.js';
-import { layoutSize } from '../layout-arguments.js';
-import { checkNotCutShort } from '../recover.js';
+import type { ArgumentsOf } from '../../tooling/arguments.js';
+import { defaultDirectory, passwordPath } from '../../tooling/data-directory.js';
+import { layoutSize } from '../../tooling/layout-arguments.js';
 import { chooseAddress, defaultPort } from './address.js';
 import { bannerText, reportRedundancy, say } from './banner.js';
 import { changeAddress } from './change-address.js';

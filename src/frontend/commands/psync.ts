@@ -1,5 +1,5 @@
-// PSYNC, with which a Redis or Valkey follows a base port (src/export/follow/README.md), and
-// HOLT WAIT-FOLLOWERS.
+// PSYNC, with which a Redis or Valkey follows a base port (src/migration/export/follow/README.md),
+// and HOLT WAIT-FOLLOWERS.
 
 import { nodeTimers } from '../../../raft/internal.js';
 import { errorReply, errors, okReply, type Reply } from '../../../resp/internal.js';
@@ -9,7 +9,11 @@ import {
   type FollowerAbilities,
   type RdbFormat,
 } from '../../../sqlite-sm/internal.js';
-import { type RedisReplica, type RedisReplicaLink, redisReplicasMax } from '../../export/index.js';
+import {
+  type RedisReplica,
+  type RedisReplicaLink,
+  redisReplicasMax,
+} from '../../migration/export/index.js';
 import { outputLimitsOf } from '../../options/index.js';
 import type { Session, SyncWishes } from '../connection/session.js';
 import { type ByteStream, transferRdb } from '../rdb-transfer.js';

@@ -4,7 +4,7 @@
 import { nodeTimers } from '../../../raft/internal.js';
 import { errorReply, errors, okReply, type Reply } from '../../../resp/internal.js';
 import { rdbFormats, refusalOf } from '../../../sqlite-sm/internal.js';
-import { exportsMax } from '../../export/index.js';
+import { exportsMax } from '../../migration/export/index.js';
 import type { Session, SyncWishes } from '../connection/session.js';
 import { transferRdb } from '../rdb-transfer.js';
 import type { ServerContext } from '../server-context.js';

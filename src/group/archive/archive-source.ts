@@ -2,7 +2,7 @@
 // exchange these names and arguments.
 
 import type { SnapshotManifest } from '../../../raft/internal.js';
-import type { SnapshotOffer } from '../../backups/index.js';
+import type { SnapshotOffer } from '../../backup/schedule/index.js';
 import type { ReplicaHistory } from '../history/replica-history.js';
 import type { LogSource } from './log-source.js';
 

@@ -356,7 +356,7 @@ export class SlotMover {
     if (machine.feeds.all.length > 0)
       state.splice(1, 1, indexes ?? noIndexes, machine.feeds.pack(slots));
     // The target's counter is higher by one. So the later of two states with the same slots can be
-    // told (admin/past-moves.ts).
+    // told (backup/offline/past/moves.ts).
     const args = slotMoveArgs.finish(number, batches.count, timeMs, counter + 1, ...state);
     const isDone = (yield* this.#ask(term, target, args)) === 1;
     if (!isDone) throw new MoveFailed('the target has not taken the slots');

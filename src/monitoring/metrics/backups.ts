@@ -1,6 +1,6 @@
 // The rows of INFO persistence about scheduled backups. They are the same at all ports of a server.
 
-import type { BackupFacts } from '../../backups/index.js';
+import type { BackupFacts } from '../../backup/schedule/index.js';
 import type { ServerContext } from '../../frontend/index.js';
 import type { Metric, Value } from './metric.js';
 

@@ -1,6 +1,6 @@
 // The state of the cluster's archive, from what its servers know.
 
-import type { ArchiveFacts } from '../../backups/index.js';
+import type { ArchiveFacts } from '../../backup/schedule/index.js';
 import type { Facts } from './facts.js';
 
 /** The field `archive` of `holt cluster status --json`. Times are ISO times. */

@@ -2,9 +2,9 @@
 // write that was acknowledged before. A replica that is cut off takes none.
 
 import type { RaftNode, Snapshot } from '../../../raft/internal.js';
-import type { SnapshotOffer } from '../../backups/index.js';
-import type { KeptSnapshot, TakeSnapshot } from '../../export/index.js';
+import type { SnapshotOffer } from '../../backup/schedule/index.js';
 import type { DiskAccount } from '../../group/index.js';
+import type { KeptSnapshot, TakeSnapshot } from '../../migration/export/index.js';
 
 export interface ExportingReplica {
   readonly node: Pick<RaftNode, 'snapshotStatus'>;

@@ -11,7 +11,7 @@ import {
   sleep,
   type TermReport,
 } from '../../../raft/internal.js';
-import type { SnapshotOffer } from '../../backups/index.js';
+import type { SnapshotOffer } from '../../backup/schedule/index.js';
 import type {
   ClusterMap,
   ClusterProblems,
@@ -20,7 +20,6 @@ import type {
   ReportRequest,
   Standing,
 } from '../../cluster/index.js';
-import { servePart } from '../../export/index.js';
 import type { ServerContext } from '../../frontend/index.js';
 import {
   archiveSource,
@@ -47,6 +46,7 @@ import {
   takeGroupStep,
   usersVersion,
 } from '../../metadata/index.js';
+import { servePart } from '../../migration/export/index.js';
 import { type PortReadings, readPort } from '../../monitoring/index.js';
 import type { SettingsChange } from '../../options/index.js';
 import type { ReplicaParts } from './assemble.js';

@@ -1,7 +1,7 @@
 // What a replica offers to backups and exports.
 
 import type { RaftNode, Snapshot } from '../../../raft/internal.js';
-import type { SnapshotOffer } from '../../backups/index.js';
+import type { SnapshotOffer } from '../../backup/schedule/index.js';
 import type { SnapshotLeases } from '../../frontend/index.js';
 import { confirmState, type TwoPhaseCommit } from '../../group/index.js';
 

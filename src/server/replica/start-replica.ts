@@ -12,7 +12,6 @@ import {
 } from '../../../raft/internal.js';
 import { applyVersionMax } from '../../../sqlite-sm/internal.js';
 import { startDiskThread } from '../../disk/index.js';
-import { exportTopic } from '../../export/index.js';
 import { checkPort } from '../../frontend/index.js';
 import {
   bufferPool,
@@ -21,6 +20,7 @@ import {
   StateRepair,
   withFittingAdvice,
 } from '../../group/index.js';
+import { exportTopic } from '../../migration/export/index.js';
 import { checkFor, networkOn, parseBind, Settings } from '../../options/index.js';
 import { Measurements } from '../../statistics/index.js';
 import { assemble } from './assemble.js';

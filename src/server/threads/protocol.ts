@@ -1,7 +1,7 @@
 // What the main thread and a worker tell each other about replicas. All of it is plain data.
 
 import type { ReplicaId, Snapshot } from '../../../raft/internal.js';
-import type { ArchiveFacts, BackupFacts } from '../../backups/index.js';
+import type { ArchiveFacts, BackupFacts } from '../../backup/schedule/index.js';
 import type {
   ClusterMap,
   ClusterProblems,
@@ -10,7 +10,6 @@ import type {
   ReportRequest,
 } from '../../cluster/index.js';
 import type { Identity } from '../../datadir/index.js';
-import type { ExportRequest, ExportSummary } from '../../export/index.js';
 import type {
   CertificateFiles,
   ClusterAccess,
@@ -25,6 +24,7 @@ import type {
   HandOver,
   SlotStep,
 } from '../../metadata/index.js';
+import type { ExportRequest, ExportSummary } from '../../migration/export/index.js';
 import type { PortReadings } from '../../monitoring/index.js';
 import type { ServerOptions, SettingsChange } from '../../options/index.js';
 import type { ChannelMemory, PlainError, StateOrigin } from '../../threads/index.js';

@@ -3,7 +3,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { nodeTimers, type ReplicaId, type Snapshot } from '../../../raft/internal.js';
-import type { SnapshotOffer } from '../../backups/index.js';
+import type { SnapshotOffer } from '../../backup/schedule/index.js';
 import {
   type ClusterProblems,
   type GroupLeadership,

@@ -8,8 +8,8 @@ import {
   type ReplicaId,
   type Watchdog,
 } from '../../../raft/internal.js';
-import type { WriteChunk } from '../../export/index.js';
 import type { ClusterAccess, ProcessFacts } from '../../frontend/index.js';
+import type { WriteChunk } from '../../migration/export/index.js';
 import { LoopWatch } from '../../monitoring/index.js';
 import { type Calls, ChannelConnection } from '../../threads/index.js';
 import type { RunningReplica } from '../replica/replica.js';

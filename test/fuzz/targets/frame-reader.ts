@@ -3,10 +3,10 @@
 // Checked: it throws only `FrameError`, and finds the same frames however the stream is cut.
 
 import assert from 'node:assert/strict';
-import { partFrames } from '../../../src/export/part-channel.js';
 import { FrameError, type FrameLayout, FrameReader } from '../../../src/link/frame-reader.js';
 import { encodeFrame, numberedFrames } from '../../../src/link/frames.js';
 import { encodeMessage, jsonFrames } from '../../../src/metadata/channel.js';
+import { partFrames } from '../../../src/migration/export/part-channel.js';
 import { randomInteger } from '../../faults/seeded-random.js';
 import { mutated, type Random } from '../mutate.js';
 import { waysToCut } from '../pieces.js';

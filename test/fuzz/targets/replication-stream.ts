@@ -5,16 +5,16 @@
 // the same transactions after it.
 
 import assert from 'node:assert/strict';
-import { SlotsMovedError } from '../../../src/cli/import/endpoint.js';
-import { Exclusion } from '../../../src/cli/import/exclusion.js';
+import { SlotsMovedError } from '../../../src/migration/import/endpoint.js';
+import { Exclusion } from '../../../src/migration/import/exclusion.js';
 import {
   CannotImportError,
   NeedsCopyError,
   type ShardPosition,
-} from '../../../src/cli/import/follow/position.js';
-import type { Scope } from '../../../src/cli/import/follow/translation.js';
+} from '../../../src/migration/import/follow/position.js';
+import type { Scope } from '../../../src/migration/import/follow/translation.js';
 import { randomInteger } from '../../faults/seeded-random.js';
-import { MemorySpool, onWire, readerOf, start } from '../../src/cli/follow/fixture.js';
+import { MemorySpool, onWire, readerOf, start } from '../../src/migration/import/follow/fixture.js';
 import { mutated, pick, type Random } from '../mutate.js';
 import type { FuzzTarget, Verdict } from '../target.js';
 

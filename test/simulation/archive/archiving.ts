@@ -4,9 +4,9 @@
 
 import assert from 'node:assert/strict';
 import { brotliDecompressSync } from 'node:zlib';
-import { decodeLogObject, type LogObject } from '../../../src/archive/log-object.js';
-import type { Manifest } from '../../../src/archive/manifest.js';
-import { checkpointFor, rangesOf, rangesText } from '../../../src/archive/ranges.js';
+import { decodeLogObject, type LogObject } from '../../../src/backup/archive/log-object.js';
+import type { Manifest } from '../../../src/backup/archive/manifest.js';
+import { checkpointFor, rangesOf, rangesText } from '../../../src/backup/archive/ranges.js';
 import type { SimWorld } from '../../faults/sim-world.js';
 import { type Cluster, clockBoundsOf } from '../cluster.js';
 import type { Plan } from '../plan.js';

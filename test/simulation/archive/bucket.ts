@@ -1,6 +1,6 @@
 // The bucket of a simulation. It remembers every state that it has had.
 
-import { Objects } from '../../../src/archive/index.js';
+import { Objects } from '../../../src/backup/archive/index.js';
 import { type SimWorld, worldBeginMs } from '../../faults/sim-world.js';
 import { MemoryStore } from '../../src/object-store/memory-store.js';
 import type { Transcript } from '../transcript.js';

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { CommittedEntry } from '../../../raft/index.js';
-import type { Checkpoint } from '../../../src/archive/manifest.js';
+import type { Checkpoint } from '../../../src/backup/archive/manifest.js';
 import { commandsIn, twoPhaseStepsOf } from '../entry-commands.js';
 
 type Entry = Pick<CommittedEntry, 'index' | 'term' | 'stamp' | 'kind' | 'payload'>;

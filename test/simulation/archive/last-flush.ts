@@ -4,11 +4,11 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { join } from 'node:path';
-import { type OpenSource, replayHistories } from '../../../src/admin/index.js';
-import { ReplayMemory } from '../../../src/admin/past-memory.js';
-import { openState } from '../../../src/admin/past-state.js';
-import { unheard } from '../../../src/admin/steps.js';
-import { parseUntil } from '../../../src/cli/history/until.js';
+import { type OpenSource, replayHistories } from '../../../src/backup/offline/index.js';
+import { ReplayMemory } from '../../../src/backup/offline/past/memory.js';
+import { openState } from '../../../src/backup/offline/past/state.js';
+import { unheard } from '../../../src/backup/offline/steps.js';
+import { parseUntil } from '../../../src/backup/restore/history/until.js';
 import { clusterEvents, type GroupEvents } from '../../../src/cluster/index.js';
 import { slotOfKey } from '../../checkers/databases.js';
 import type { SimWorld } from '../../faults/sim-world.js';

@@ -9,10 +9,10 @@ import {
   type SqliteStateMachine,
   slotCount,
 } from '../../../sqlite-sm/internal.js';
-import type { PastMoment } from '../../../src/admin/index.js';
-import { ReplayMemory } from '../../../src/admin/past-memory.js';
-import { openState } from '../../../src/admin/past-state.js';
-import { unheard } from '../../../src/admin/steps.js';
+import type { PastMoment } from '../../../src/backup/offline/index.js';
+import { ReplayMemory } from '../../../src/backup/offline/past/memory.js';
+import { openState } from '../../../src/backup/offline/past/state.js';
+import { unheard } from '../../../src/backup/offline/steps.js';
 import { databaseOf, slotOfKey } from '../../checkers/databases.js';
 import type { Operation } from '../../checkers/operation.js';
 import { commandsOf } from '../../checkers/transaction.js';

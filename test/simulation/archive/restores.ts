@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { join } from 'node:path';
-import type { Bound } from '../../../src/admin/index.js';
-import { unheard } from '../../../src/admin/steps.js';
-import { Check } from '../../../src/archive/check.js';
-import { Objects, replayArchive, verifyReplay } from '../../../src/archive/index.js';
-import { type Archive, openNewest } from '../../../src/archive/opening.js';
-import { gapsAt, isLoss, type Range, rangesOf } from '../../../src/archive/ranges.js';
+import { Check } from '../../../src/backup/archive/check.js';
+import { Objects, replayArchive, verifyReplay } from '../../../src/backup/archive/index.js';
+import { type Archive, openNewest } from '../../../src/backup/archive/opening.js';
+import { gapsAt, isLoss, type Range, rangesOf } from '../../../src/backup/archive/ranges.js';
+import type { Bound } from '../../../src/backup/offline/index.js';
+import { unheard } from '../../../src/backup/offline/steps.js';
 import { DirectoryError } from '../../../src/disk/index.js';
 import { randomInteger, shuffled } from '../../faults/seeded-random.js';
 import { type BucketState, storeOf } from './bucket.js';

@@ -3,10 +3,10 @@
 
 import { AssertionError } from 'node:assert';
 import type { Clock } from '../../../raft/index.js';
-import { ForkError } from '../../../src/archive/forks.js';
-import type { UploaderOptions } from '../../../src/archive/maintenance.js';
-import type { SourceCluster } from '../../../src/archive/replicas.js';
-import { Uploader } from '../../../src/archive/uploader.js';
+import { ForkError } from '../../../src/backup/archive/forks.js';
+import type { UploaderOptions } from '../../../src/backup/archive/maintenance.js';
+import type { SourceCluster } from '../../../src/backup/archive/replicas.js';
+import { Uploader } from '../../../src/backup/archive/uploader.js';
 import { type ArchiveSource, callSource } from '../../../src/group/index.js';
 import { ObjectStoreError } from '../../../src/object-store/index.js';
 import { shuffled } from '../../faults/seeded-random.js';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { feedLimits } from '../../../sqlite-sm/feeds/limits.js';
 import { feedArgs, feedDropped, keySlot, type SlotRange } from '../../../sqlite-sm/internal.js';
-import { restartedFeeds } from '../../../src/admin/past-feeds.js';
+import { restartedFeeds } from '../../../src/backup/offline/past/feeds.js';
 import { toBuffer } from '../machine-fixture.js';
 import type { FeedGroup } from './feed-group.js';
 import { useGroups } from './use-groups.js';

@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { RequestParser } from '../../../resp/index.js';
 import { EffectLog, raiseVersionArgs } from '../../../sqlite-sm/index.js';
-import { Exclusion } from '../../../src/cli/import/exclusion.js';
-import { callOf } from '../../../src/cli/import/follow/calls.js';
-import { StaleKeys } from '../../../src/cli/import/follow/stale-keys.js';
+import { Exclusion } from '../../../src/migration/import/exclusion.js';
+import { callOf } from '../../../src/migration/import/follow/calls.js';
+import { StaleKeys } from '../../../src/migration/import/follow/stale-keys.js';
 import { useMachine } from '../machine-fixture.js';
 import { useEngines } from '../search/requests.js';
 

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
-import { initCluster } from '../../../src/admin/init.js';
 import { initOwnServer } from '../../../src/cli/init.js';
-import { layoutSize, serverAddresses } from '../../../src/cli/layout-arguments.js';
 import { resolveOptions } from '../../../src/config/resolve-options.js';
 import { readIdentity } from '../../../src/datadir/identity.js';
+import { initCluster } from '../../../src/init/index.js';
+import { layoutSize, serverAddresses } from '../../../src/tooling/layout-arguments.js';
 
 describe('holt init', () => {
   let dir: string;

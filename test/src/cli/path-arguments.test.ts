@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { commandsOf } from '../../../src/cli/command-tree.js';
 import { holtCommands } from '../../../src/cli/commands.js';
-import { UsageError } from '../../../src/cli/exit.js';
 import { checkPathArguments } from '../../../src/cli/path-arguments.js';
+import { UsageError } from '../../../src/tooling/exit.js';
 
 describe('An argument that takes a path', () => {
   it('refuses addresses, without repeating their passwords', () => {

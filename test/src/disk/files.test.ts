@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
-import { checkFreeSpace } from '../../../src/cli/disk-error.js';
 import { freeBytes, machineFiles } from '../../../src/disk/files.js';
+import { checkFreeSpace } from '../../../src/tooling/disk-error.js';
 
 describe('freeBytes', () => {
   const directory = fs.mkdtempSync(join(os.tmpdir(), 'holt-free-'));

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { Crc64, fileEnd, fileHead } from '../../../sqlite-sm/index.js';
-import { receiveRdbFile } from '../../../src/cli/rdb-receiver.js';
 import { AdminReplyError } from '../../../src/cluster/index.js';
-import type { Exports } from '../../../src/export/index.js';
 import { stalledSecondsMax, transferRdb } from '../../../src/frontend/rdb-transfer.js';
+import type { Exports } from '../../../src/migration/export/index.js';
+import { receiveRdbFile } from '../../../src/migration/export-file/rdb-receiver.js';
 import { SimWorld } from '../../faults/sim-world.js';
 
 const file = Buffer.concat([fileHead(6), fileEnd(new Crc64().add(fileHead(6)))]);

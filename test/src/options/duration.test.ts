@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { secondsOption } from '../../../src/cli/seconds-option.js';
 import { optionRows, parseOption } from '../../../src/options/index.js';
+import { secondsOption } from '../../../src/tooling/seconds-option.js';
 
 describe('A duration', () => {
   const parse = (name: string, text: string) => parseOption(optionRows.get(name)!, text);

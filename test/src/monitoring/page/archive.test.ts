@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { ArchiveFacts, ArchiveStatus } from '../../../../src/backups/index.js';
+import type { ArchiveFacts, ArchiveStatus } from '../../../../src/backup/schedule/index.js';
 import { statusText } from '../../../../src/cli/cluster-text.js';
 import { MadeUpCluster } from './made-up.js';
 

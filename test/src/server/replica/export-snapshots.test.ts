@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import type { RaftNode, Snapshot, SnapshotTaken } from '../../../../raft/index.js';
-import type { KeptSnapshot } from '../../../../src/export/index.js';
 import { SnapshotLeases } from '../../../../src/frontend/snapshot-leases.js';
 import { settleConfirmations } from '../../../../src/group/confirmation.js';
+import type { KeptSnapshot } from '../../../../src/migration/export/index.js';
 import { snapshotsForExports } from '../../../../src/server/replica/export-snapshots.js';
 import { snapshotOffer } from '../../../../src/server/replica/snapshot-offer.js';
 

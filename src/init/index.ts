@@ -1,0 +1,12 @@
+// Makes the directories of new servers.
+
+export {
+  checkNoServers,
+  initCluster,
+  makeServer,
+  makeServers,
+  newSecret,
+  type PlannedServer,
+  planCluster,
+  warnOfPorts,
+} from './directories.js';
