@@ -39,9 +39,10 @@ const entryBytes = 256;
  */
 export const longShareFree = 0.8;
 /**
- * But waiting saves work only where they change again before they are written, so no more is free
- * than this many times the size of such changes. In a large state there are few, and its start,
- * which is the longest, stays as it is unless the disk is busy.
+ * Putting off a write-back saves work only if a value changes again before it is written. With ten
+ * hot values, a longer interval writes each of them once instead of many times. With a million that
+ * are overwritten at random, it saves nothing and only makes the start after a crash longer. So the
+ * discount for long values is at most this many times the size of the repeated changes.
  */
 const freePerRepeated = 2;
 export const waitMsMax = 60_000;

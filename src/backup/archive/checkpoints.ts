@@ -1,14 +1,17 @@
 // Finds a time up to which the logs of all groups fit together, without pausing any of them.
 //
-// Groups are asked at slightly different moments, and their clocks differ. So a single answer of
-// each could have the commit of a transaction, but lack its decision. Therefore all are asked
-// twice:
+// Groups are asked at slightly different moments, and their clocks differ. Suppose that group 1
+// answers, then decides a transaction, and group 2 commits its part before it answers too. A
+// restore to these two answers would have half of the transaction. Therefore all groups are asked
+// twice, and the second round begins when the first has ended:
 //
 //   group 1   ── first ───┊──── second        Whatever caused an entry up to a first answer was
 //   group 2   ───── first ┊ second            committed before it, and so is within a second one.
 //
-// The checkpoint's time is below the stamps of all entries between the two answers. A cause has no
-// later stamp than its effect, so the entries up to that time, or any earlier one, are complete.
+// The log is uploaded up to the second answers. But an entry between the two answers of its group
+// may again lack its cause, so the checkpoint's time is below the stamps of all such entries. A
+// cause never has a later stamp than its effect, so a restore to that time, or to any earlier one,
+// has the cause of every entry that it applies.
 
 import type { LogIndex } from '../../../raft/internal.js';
 import type { LogPosition } from '../../group/index.js';
@@ -16,8 +19,9 @@ import type { Checkpoint } from './manifest.js';
 import { fromAnyReplica, type SourceGroup } from './replicas.js';
 
 export interface SurveyedGroup extends SourceGroup {
-  /** It has probed the last archived entry. */
+  /** Its `probed` is the last archived entry, if the replica still has that. */
   readonly first: LogPosition;
+  /** Its `probed` is the entry that follows the last one of `first`. */
   readonly second: LogPosition;
 }
 
@@ -28,7 +32,10 @@ export async function surveyGroups(
 ): Promise<{ surveyed: SurveyedGroup[]; errors: Error[] }> {
   const errors: Error[] = [];
   const answered = async <Result>(requests: Promise<Result>[]): Promise<Result[]> => {
-    const results = await Promise.all(requests.map((it) => it.catch((e) => void errors.push(e))));
+    const noteError = (error: Error): undefined => {
+      errors.push(error);
+    };
+    const results = await Promise.all(requests.map((request) => request.catch(noteError)));
     return results.filter((result) => result !== undefined);
   };
   const firsts = await answered(

@@ -16,10 +16,13 @@ interface Stored {
   readonly hasSaved: boolean;
 }
 
-/** Has an object once a cluster has been refused. */
+/** A cluster that is refused leaves an object here, for all later uploaders to see. */
 const refusalsFolder = 'refusals';
 
-/** Throws unless the draft is this cluster's history. Returns an error if another one is not. */
+/**
+ * Throws if the draft is not the history of this cluster. If only the manifest of another uploader
+ * is not, the upload can go on, and the error is returned for the caller to report.
+ */
 export async function checkForks(
   objects: Objects,
   { draft, others, hasSaved }: Stored,
@@ -33,9 +36,12 @@ export async function checkForks(
     if (!(await hasRefused())) await objects.putJson(`${refusalsFolder}/fork`, {});
     throw new ForkError(text(''));
   }
-  // A copy that has compacted the entries which gave it away looks like the original after a gap.
-  if (!hasSaved && !isProven(draft, surveyed) && (await hasRefused()))
+  // Suppose that a copy was refused, and goes on running until it has compacted the entries that
+  // differ. It then looks like the original after a gap, and would continue the archive with its
+  // own data. So once any cluster was refused, a new uploader must show the last archived entries.
+  if (!hasSaved && !isProven(draft, surveyed) && (await hasRefused())) {
     throw new ForkError(text(''));
+  }
   const fork = others.find(
     (it) => isForeign(it.manifest, surveyed) || areForked(it.manifest, draft),
   );
@@ -52,6 +58,7 @@ function hasExpiredMore({ createdMs, sequence, fromMs }: Manifest, draft: Manife
   return createdMs === draft.createdMs && sequence > draft.sequence && fromMs > draft.fromMs;
 }
 
+/** Whether the manifest has entries that the cluster has not reached, or others than it has. */
 function isForeign(manifest: Manifest, surveyed: readonly SurveyedGroup[]): boolean {
   return surveyed.some(({ group, first: { last, probed = last } }) => {
     const chain = chainOf(manifest, group);

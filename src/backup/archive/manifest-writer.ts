@@ -3,9 +3,11 @@
 // Each manifest is complete by itself. So when two uploaders of a cluster overlap, the manifests of
 // both are valid, and those of the one that continues replace the others.
 
+import assert from 'node:assert/strict';
 import { areForked } from './forks.js';
+import { assertContinues, assertSound } from './invariants.js';
 import {
-  chainOf,
+  archivedIndex,
   type Manifest,
   manifestFolder,
   newManifest,
@@ -14,7 +16,7 @@ import {
 } from './manifest.js';
 import { type Objects, padded } from './objects.js';
 
-/** A reader may just have listed the previous one, and it stands in for a damaged one. */
+/** The previous manifest stays too: a reader may just have listed it, or the newest get damaged. */
 const keptCount = 2;
 const removalsMax = 32;
 /** A listing begins this long before the oldest known manifest, for uploaders with a slow clock. */
@@ -78,7 +80,8 @@ export class ManifestWriter {
     this.others = intact;
     this.#useless = [...damaged, ...unread];
     this.storeMs = [...listed.values()].reduce((ms, it) => Math.max(ms, it.modifiedMs), 0);
-    return !this.hasSaved || listed.has(this.#own.at(-1)!);
+    const newestOwn = this.#own.at(-1);
+    return newestOwn === undefined || listed.has(newestOwn);
   }
 
   async save(nowMs: number): Promise<void> {
@@ -86,6 +89,8 @@ export class ManifestWriter {
     const highest = Math.max(draft.sequence, this.others[0]?.manifest.sequence ?? 0);
     draft.sequence = Math.max(highest + 1, nowMs);
     const manifest = structuredClone(draft);
+    assertSound(manifest);
+    assertContinues(manifest, this.saved);
     const stem = `${manifestFolder}/${padded(manifest.sequence)}`;
     this.#own.push((await this.#objects.putJson(stem, manifest)).name);
     this.saved = manifest;
@@ -95,11 +100,10 @@ export class ManifestWriter {
   async removeReplaced(): Promise<void> {
     if (this.#own.length < keptCount) return;
     const replaced = this.others.filter(({ manifest }) => isReplaced(manifest, this.saved));
-    const names = [
-      ...this.#own.splice(0, this.#own.length - keptCount),
-      ...this.#useless.splice(0, removalsMax),
-      ...replaced.map(({ name }) => name),
-    ];
+    const olderOwn = this.#own.splice(0, this.#own.length - keptCount);
+    const useless = this.#useless.splice(0, removalsMax);
+    const names = [...olderOwn, ...useless, ...replaced.map(({ name }) => name)];
+    assert(!names.some((name) => this.#own.includes(name)), 'The newest manifests are kept');
     this.others = this.others.filter((other) => !replaced.includes(other));
     for (const name of names) await this.#objects.remove(name);
   }
@@ -109,10 +113,10 @@ function sequenceOf(name: string): number {
   return Number.parseInt(name.slice(manifestFolder.length + 1), 10);
 }
 
+/** Whether `by` is a later manifest of the same history, and has all that `manifest` has. */
 function isReplaced(manifest: Manifest, by: Manifest): boolean {
   const isCovered = manifest.groups.every(
-    ({ group, last }) =>
-      by.removedGroups.includes(group) || last.index <= (chainOf(by, group)?.last.index ?? 0),
+    ({ group, last }) => by.removedGroups.includes(group) || last.index <= archivedIndex(by, group),
   );
   const isEarlier = manifest.sequence < by.sequence && manifest.createdMs >= by.createdMs;
   return isEarlier && isCovered && !areForked(manifest, by);

@@ -1,6 +1,7 @@
 // The manifest says what an archive has. It is written after all objects that it refers to.
 // Times are milliseconds since the epoch.
 
+import assert from 'node:assert/strict';
 import type { LogIndex, SnapshotManifest } from '../../../raft/internal.js';
 import type { RecordPlace } from '../../../sqlite-sm/internal.js';
 import type { EntryId, HistoryEvent } from '../../group/index.js';
@@ -10,7 +11,7 @@ import { isDamage, type ObjectRef, type Objects } from './objects.js';
 export interface Manifest {
   readonly format: 1;
   readonly clusterId: string;
-  /** When the first of its predecessors was made. */
+  /** When the archive was begun. All later manifests of the archive repeat it. */
   readonly createdMs: number;
   /** The uploader's machine and directory, by which a person tells two histories apart. */
   host?: string | undefined;
@@ -18,9 +19,9 @@ export interface Manifest {
   encryptTo?: string | undefined;
   /** Rises with each manifest, and is at least the time of its upload. The highest counts. */
   sequence: number;
-  /** A reader needs it to replay the log. */
+  /** The highest apply version in the log. An older release cannot replay it. */
   applyVersion: number;
-  /** The latest stamp when archiving began, or how far retention has deleted. */
+  /** No earlier time is restorable: archiving began then, or retention has deleted up to there. */
   fromMs: number;
   checkpoint?: Checkpoint | undefined;
   groups: Chain[];
@@ -112,15 +113,25 @@ export interface StoredManifest {
 }
 
 export const manifestFolder = 'manifests';
-/** There are more only if deleting fails. */
+/** A bucket has more manifests only if the uploader has failed to delete them. */
 const readManifestsMax = 32;
 
 export function newManifest(clusterId: string, createdMs: number): Manifest {
-  const lists = { groups: [], removedGroups: [], gaps: [] };
-  const numbers = { createdMs, sequence: 0, applyVersion: 1, fromMs: 0 };
-  return { format: 1, clusterId, ...numbers, ...lists, isForked: false };
+  return {
+    format: 1,
+    clusterId,
+    createdMs,
+    sequence: 0,
+    applyVersion: 1,
+    fromMs: 0,
+    groups: [],
+    removedGroups: [],
+    gaps: [],
+    isForked: false,
+  };
 }
 
+/** Its only base is the empty state with which every group begins. */
 export function newChain(group: number, takenMs: number, encryptTo?: string): Chain {
   const empty = { index: 0, stamp: 0, byteLength: 0, logBytes: 0, leftOutCount: 0 };
   return {
@@ -139,6 +150,29 @@ export function chainOf({ groups }: Manifest, group: number): Chain | undefined 
   return groups.find((each) => each.group === group);
 }
 
+/** For a group that a gap or a checkpoint of this manifest names. */
+export function existingChain(manifest: Manifest, group: number): Chain {
+  const chain = chainOf(manifest, group);
+  assert(chain !== undefined, `The manifest has no chain for group ${group}`);
+  return chain;
+}
+
+export function oldestBase({ group, bases: [oldest] }: Chain): Base {
+  assert(oldest !== undefined, `Group ${group} has no base`);
+  return oldest;
+}
+
+export function newestBase({ group, bases }: Chain): Base {
+  const newest = bases.at(-1);
+  assert(newest !== undefined, `Group ${group} has no base`);
+  return newest;
+}
+
+/** The last entry of the group that the archive has, or 0. */
+export function archivedIndex(manifest: Manifest, group: number): LogIndex {
+  return chainOf(manifest, group)?.last.index ?? 0;
+}
+
 export async function readManifest(objects: Objects, name: string): Promise<StoredManifest> {
   const manifest = await objects.getJson<Manifest>(name);
   if (manifest.format === 1) return { name, manifest };
@@ -146,14 +180,15 @@ export async function readManifest(objects: Objects, name: string): Promise<Stor
   throw new ObjectStoreError('failed', text);
 }
 
-/** All lists are sorted newest first. `names`: what was listed. */
+/** Reads the newest of the manifests with these names. All results are sorted newest first. */
 export async function readManifests(
   objects: Objects,
   names: Iterable<string>,
 ): Promise<{ intact: StoredManifest[]; damaged: string[]; unread: string[] }> {
-  const [intact, damaged]: [StoredManifest[], string[]] = [[], []];
-  const unread = [...names].sort().reverse();
-  for (const name of unread.splice(0, readManifestsMax)) {
+  const intact: StoredManifest[] = [];
+  const damaged: string[] = [];
+  const newestFirst = [...names].sort().reverse();
+  for (const name of newestFirst.slice(0, readManifestsMax)) {
     try {
       intact.push(await readManifest(objects, name));
     } catch (error) {
@@ -161,7 +196,7 @@ export async function readManifests(
       damaged.push(name);
     }
   }
-  return { intact, damaged, unread };
+  return { intact, damaged, unread: newestFirst.slice(readManifestsMax) };
 }
 
 export interface ListedLog {
@@ -179,14 +214,15 @@ export async function listLog(objects: Objects, chain: Chain, index: LogIndex): 
   const logs = () =>
     lists.toReversed().flatMap((list) => list.filter((it) => it.lastIndex > index));
   for (let ref = chain.previous; ref !== undefined && ref.lastIndex > index;) {
+    const { name, lastIndex } = ref;
     pages.push(ref);
     try {
-      const page: LogPage = await objects.getJson(ref.name);
+      const page: LogPage = await objects.getJson(name);
       lists.push(page.logs);
       ref = page.previous;
     } catch (error) {
       if (!isDamage(error)) throw error;
-      return { logs: logs(), pages, broken: { error, lastIndex: ref!.lastIndex } };
+      return { logs: logs(), pages, broken: { error, lastIndex } };
     }
   }
   return { logs: logs(), pages };

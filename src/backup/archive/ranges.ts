@@ -4,7 +4,7 @@
 //   group 2   base ──────────┤   gap   base ────────────┤ checkpoint
 //   ranges    ├──────────────┤         ├────────────────┤
 
-import { type Checkpoint, chainOf, type Gap, type Manifest } from './manifest.js';
+import { type Checkpoint, existingChain, type Gap, type Manifest, oldestBase } from './manifest.js';
 
 /** Both ends are included. */
 export interface Range {
@@ -17,7 +17,7 @@ const removalMsMax = 60_000;
 
 /** The first restorable time after the gap; infinite while there is none. */
 export function endOfGap(manifest: Manifest, { group, index }: Gap): number {
-  const { bases, removedMs = Infinity } = chainOf(manifest, group)!;
+  const { bases, removedMs = Infinity } = existingChain(manifest, group);
   const base = bases.find((each) => each.index >= index && each.isDamaged !== true);
   return Math.min(base?.stamp ?? Infinity, removedMs);
 }
@@ -44,11 +44,14 @@ export function rangesOf(manifest: Manifest): Range[] {
 /** Whether it has all logs from their first entry, and so also times before its first range. */
 export function isFromStart({ groups, gaps }: Manifest): boolean {
   return (
-    groups.every((it) => it.bases[0]!.index === 0) && gaps.every((it) => it.reason !== 'start')
+    groups.every((it) => oldestBase(it).index === 0) && gaps.every((it) => it.reason !== 'start')
   );
 }
 
-/** Whether a restore into it is refused, rather than taken back to the time before it. */
+/**
+ * Whether a restore to a time within the gap is refused. Otherwise the gap is short or before all
+ * data, and the restore goes to the time just before it.
+ */
 export function isLoss(manifest: Manifest, gap: Gap): boolean {
   if (gap.reason === 'removed') return endOfGap(manifest, gap) - gap.fromMs > removalMsMax;
   return gap.reason !== 'start';
@@ -56,7 +59,8 @@ export function isLoss(manifest: Manifest, gap: Gap): boolean {
 
 /** Gaps of several groups that overlap count as one. */
 export function countLosses(manifest: Manifest): number {
-  let [count, endMs] = [0, -Infinity];
+  let count = 0;
+  let endMs = -Infinity;
   for (const gap of realGaps(manifest)) {
     if (gap.reason === 'start') continue;
     if (gap.fromMs >= endMs) count += 1;
@@ -65,7 +69,9 @@ export function countLosses(manifest: Manifest): number {
   return count;
 }
 
-/** Without damage: a restore finds out by itself whether an object is still unreadable. */
+/**
+ * Gaps for damage are left out, because a restore finds out whether the object is readable again.
+ */
 export function gapsAt(manifest: Manifest, ms: number): Gap[] {
   return manifest.gaps.filter(
     (gap) => gap.reason !== 'damaged' && gap.fromMs < ms && ms < endOfGap(manifest, gap),

@@ -1,7 +1,7 @@
 // When bases are taken and dropped. All periods follow from `archive-keep`; the comments give them
 // for its default of seven days.
 
-import type { Chain, Manifest } from './manifest.js';
+import { type Chain, type Manifest, newestBase, oldestBase } from './manifest.js';
 import { checkpointFor, endOfGap, rangesOf } from './ranges.js';
 
 /** A day. */
@@ -16,7 +16,7 @@ function shortPeriodMs(keepMs: number): number {
 
 /** A restore should not have to replay much more log than that, or than four times the data. */
 const replayBytesMin = 1024 ** 3;
-/** A restore may have to step back by this much (`admin/past-moment.ts`). */
+/** A restore may have to step back by this much (`../offline/past/moment.ts`). */
 const marginMsMax = 60_000;
 
 export function hasOpenGap(manifest: Manifest, { group }: Chain): boolean {
@@ -24,15 +24,17 @@ export function hasOpenGap(manifest: Manifest, { group }: Chain): boolean {
 }
 
 export function isBaseDue(manifest: Manifest, chain: Chain, nowMs: number, keepMs: number) {
-  const newest = chain.bases.at(-1)!;
+  const newest = newestBase(chain);
   if (hasOpenGap(manifest, chain) || newest.isDamaged) return true;
-  // The previous private key may be lost.
+  // The key was changed, maybe because the old private key is lost, so old bases may be useless.
   if (newest.encryptTo !== manifest.encryptTo) return true;
   // The replica that gave the base may have executed a record that is now left out.
   if (newest.index > 0 && newest.leftOutCount !== chain.leftOut.length) return true;
   if (chain.last.index <= newest.index) return false;
   const isLong = chain.logBytes - newest.logBytes > Math.max(replayBytesMin, 4 * newest.byteLength);
-  return Math.abs(nowMs - newest.takenMs) >= (isLong ? shortPeriodMs : basePeriodMs)(keepMs);
+  const periodMs = isLong ? shortPeriodMs(keepMs) : basePeriodMs(keepMs);
+  // A time far in the future comes from a wrong clock, and must not put off all further bases.
+  return Math.abs(nowMs - newest.takenMs) >= periodMs;
 }
 
 /** A large archive is checked less often, so that checks cost about a request a minute. */
@@ -62,7 +64,7 @@ export function dropExpired(manifest: Manifest, nowMs: number, keepMs: number): 
       (base) => base.stamp <= oldestMs && base.index <= indexMax && !base.isDamaged,
     );
     chain.bases = chain.bases.slice(Math.max(first, 0));
-    const { index, stamp } = chain.bases[0]!;
+    const { index, stamp } = oldestBase(chain);
     chain.logs = chain.logs.filter(({ lastIndex }) => lastIndex > index);
     chain.events = chain.events.filter((event) => event.index > index);
     manifest.fromMs = Math.max(manifest.fromMs, stamp);

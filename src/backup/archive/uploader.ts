@@ -4,6 +4,7 @@
 //
 // It keeps nothing but the manifest, so it may be killed at any moment.
 
+import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
 import { slotCount } from '../../../sqlite-sm/internal.js';
 import type { EntryId } from '../../group/index.js';
@@ -14,7 +15,14 @@ import { checkForks } from './forks.js';
 import { IdleGroups } from './idle-groups.js';
 import { LostLogError, uploadLog } from './log-upload.js';
 import { Maintenance, type UploaderOptions } from './maintenance.js';
-import { type Chain, type Checkpoint, chainOf, type Manifest, newChain } from './manifest.js';
+import {
+  archivedIndex,
+  type Chain,
+  type Checkpoint,
+  chainOf,
+  type Manifest,
+  newChain,
+} from './manifest.js';
 import { ManifestWriter } from './manifest-writer.js';
 import { padded } from './objects.js';
 import { countLosses, endOfGap, rangesOf } from './ranges.js';
@@ -22,9 +30,13 @@ import type { SourceCluster } from './replicas.js';
 import { basePeriodMs, hasOpenGap } from './retention.js';
 
 export const uploadPeriodMs = 5000;
-/** So often an idle cluster writes a manifest, and any cluster looks for those of others. */
+/**
+ * The longest time between two manifests, and between two searches for those of other uploaders.
+ */
 const idlePeriodMsMax = 180_000;
-/** How long a replica is awaited that may have entries which the others have lost. */
+/**
+ * If the replicas that answer have lost some entries, the uploader waits this long for the rest.
+ */
 const lostLogMs = 60_000;
 const groupsAtOnce = 4;
 const waitingCheckpointsMax = 100;
@@ -68,8 +80,9 @@ export class Uploader {
   get status(): Omit<ArchiveStatus, 'uploader' | 'problem'> & { readonly lagMs?: number } {
     const manifest = this.#current;
     const ranges = rangesOf(manifest);
-    const range = ranges[0] && { fromMs: ranges[0].fromMs, untilMs: ranges.at(-1)!.untilMs };
-    const stamps = manifest.groups.map(({ last }) => last.stamp);
+    const [first, last] = [ranges[0], ranges.at(-1)];
+    const range = first && last && { fromMs: first.fromMs, untilMs: last.untilMs };
+    const stamps = manifest.groups.map((chain) => chain.last.stamp);
     return {
       range,
       ...(range && { lagMs: Math.max(this.#nowMs(), range.untilMs, ...stamps) - range.untilMs }),
@@ -80,50 +93,85 @@ export class Uploader {
     };
   }
 
-  /** Does what it can, and then throws the first error. After `ForkError`, open a new uploader. */
+  /**
+   * A group that fails does not stop the others, and the first error is thrown at the end. After a
+   * `ForkError` the caller has to open a new uploader.
+   */
   async upload(): Promise<void> {
-    const [writer, { clock, objects }] = [this.#writer, this.#options];
+    const writer = this.#writer;
     const { draft } = writer;
     const begunMs = this.#nowMs();
-    // Before the survey, so that no manifest of this cluster can be ahead of it.
+    // A manifest that was listed after the survey could have later entries than the groups have
+    // told, and would look like the history of a copy of the cluster.
     await this.#listIfDue();
     const { groups } = await this.#options.cluster();
-    const archivedIndexOf = (group: number) => chainOf(draft, group)?.last.index ?? 0;
-    const { surveyed, errors } = await surveyGroups(groups, archivedIndexOf);
+    const { surveyed, errors } = await surveyGroups(groups, (group) => archivedIndex(draft, group));
     if (surveyed.length === 0) throw errors[0] ?? new Error('The cluster has no group yet');
     this.#idle.onSurvey(surveyed);
-    const fork = await checkForks(objects, writer, surveyed);
+    const fork = await checkForks(this.#options.objects, writer, surveyed);
     draft.isForked = fork !== undefined;
     // Asked again, because a group that is newer than the survey may have received slots.
     const cluster = await this.#options.cluster();
-    if (isComplete(surveyed, cluster, draft)) {
-      // Before this time, a group may not have had its slots yet.
-      draft.fromMs ||= Math.max(...surveyed.map(({ first }) => first.last.stamp));
-      this.#noteRemovals(cluster, surveyed);
-      this.#waiting.splice(waitingCheckpointsMax - 1, 1, checkpointOf(surveyed, begunMs));
-    }
-    const deadlineMs = clock.monotonicMs() + uploadPeriodMs;
-    const isLate = () => clock.monotonicMs() > deadlineMs;
-    const upload = (group: SurveyedGroup) => this.#uploadGroup(group, isLate).catch((e) => e);
-    for await (const error of mapConcurrently(surveyed, groupsAtOnce, upload)) {
-      if (error !== undefined) errors.push(error);
-    }
-    const { users } = cluster;
-    if (users === undefined) draft.users = undefined;
-    else if (users !== this.#uploadedUsers || draft.users === undefined) {
-      draft.users = await objects.putData(`users/${padded(begunMs)}`, Buffer.from(users));
-    }
-    this.#uploadedUsers = users;
+    if (isComplete(surveyed, cluster, draft)) this.#planCheckpoint(cluster, surveyed, begunMs);
+    errors.push(...(await this.#uploadLogs(surveyed)));
+    await this.#uploadUsers(cluster.users, begunMs);
     this.#advanceCheckpoint();
     this.maintenance.addBases();
     await this.#save(begunMs);
-    for (const { group, replicas } of cluster.groups) {
-      const index = chainOf(writer.saved, group)?.last.index ?? 0;
+    this.#releaseLogs(cluster);
+    await writer.removeReplaced();
+    const error = fork ?? errors[0];
+    if (error !== undefined) throw error;
+  }
+
+  /** The survey of all groups gives a checkpoint, which counts when its entries are uploaded. */
+  #planCheckpoint(
+    cluster: SourceCluster,
+    surveyed: readonly SurveyedGroup[],
+    begunMs: number,
+  ): void {
+    const { draft } = this.#writer;
+    // Before this time, a group may not have had its slots yet.
+    draft.fromMs ||= Math.max(...surveyed.map(({ first }) => first.last.stamp));
+    this.#noteRemovals(cluster, surveyed);
+    // With a long backlog the oldest checkpoints stay, because the upload reaches them first.
+    if (this.#waiting.length === waitingCheckpointsMax) this.#waiting.pop();
+    this.#waiting.push(checkpointOf(surveyed, begunMs));
+  }
+
+  /**
+   * Returns the errors of the groups. It ends after about one period, so that a manifest follows.
+   */
+  async #uploadLogs(surveyed: readonly SurveyedGroup[]): Promise<Error[]> {
+    const { clock } = this.#options;
+    const deadlineMs = clock.monotonicMs() + uploadPeriodMs;
+    const isLate = () => clock.monotonicMs() > deadlineMs;
+    const errors: Error[] = [];
+    const upload = (group: SurveyedGroup): Promise<Error | undefined> =>
+      this.#uploadGroup(group, isLate).catch((error) => error);
+    for await (const error of mapConcurrently(surveyed, groupsAtOnce, upload)) {
+      if (error !== undefined) errors.push(error);
+    }
+    return errors;
+  }
+
+  async #uploadUsers(users: string | undefined, nowMs: number): Promise<void> {
+    const { draft } = this.#writer;
+    if (users === undefined) draft.users = undefined;
+    else if (users !== this.#uploadedUsers || draft.users === undefined) {
+      const stem = `users/${padded(nowMs)}`;
+      draft.users = await this.#options.objects.putData(stem, Buffer.from(users));
+    }
+    this.#uploadedUsers = users;
+  }
+
+  /** Lets the replicas compact the entries that the saved manifest has. */
+  #releaseLogs({ groups }: SourceCluster): void {
+    for (const { group, replicas } of groups) {
+      const index = archivedIndex(this.#writer.saved, group);
       // A replica that misses this is told the next time.
       for (const { source } of replicas) source.release(index).catch(() => {});
     }
-    await writer.removeReplaced();
-    if (fork ?? errors[0]) throw fork ?? errors[0];
   }
 
   #nowMs(): number {
@@ -150,7 +198,8 @@ export class Uploader {
    * mistake. Until it deletes objects itself, it looks once a day whether they were put back.
    */
   async #list(): Promise<boolean> {
-    const [writer, { clock, keepMs }] = [this.#writer, this.#options];
+    const writer = this.#writer;
+    const { clock, keepMs } = this.#options;
     const periodMs = basePeriodMs(keepMs);
     const isNew = this.#nowMs() - writer.saved.createdMs < keepMs + periodMs;
     const isComplete = isNew && clock.monotonicMs() - this.#completelyListedMs >= periodMs;
@@ -161,9 +210,11 @@ export class Uploader {
 
   #chainFor(group: number): Chain {
     const { draft } = this.#writer;
-    if (chainOf(draft, group) === undefined)
-      draft.groups.push(newChain(group, this.#nowMs(), draft.encryptTo));
-    return chainOf(draft, group)!;
+    const known = chainOf(draft, group);
+    if (known !== undefined) return known;
+    const chain = newChain(group, this.#nowMs(), draft.encryptTo);
+    draft.groups.push(chain);
+    return chain;
   }
 
   /** The other groups took over all slots of a removed group before its removal. */
@@ -171,11 +222,12 @@ export class Uploader {
     const { draft } = this.#writer;
     for (const group of removedGroups.filter((each) => !draft.removedGroups.includes(each))) {
       const chain = this.#chainFor(group);
-      const isIdle = this.#idle.after(draft.checkpoint, this.#nowMs()).includes(group);
-      // The gap of an idle group is empty. It only keeps the last checkpoint that has the group.
-      chain.removedMs = isIdle
-        ? draft.checkpoint!.ms + 1
-        : Math.max(...surveyed.map(({ second }) => second.last.stamp));
+      const { checkpoint } = draft;
+      if (this.#idle.after(checkpoint, this.#nowMs()).includes(group)) {
+        assert(checkpoint !== undefined, 'A group is idle only after a checkpoint');
+        // Its gap is empty, and only keeps the last checkpoint that has the group.
+        chain.removedMs = checkpoint.ms + 1;
+      } else chain.removedMs = Math.max(...surveyed.map(({ second }) => second.last.stamp));
       this.#addGap(group, 'removed', { index: Number.MAX_SAFE_INTEGER, stamp: chain.removedMs });
       draft.removedGroups = [...draft.removedGroups, group];
       this.#waiting = [];
@@ -201,7 +253,8 @@ export class Uploader {
   }
 
   async #uploadGroup(surveyed: SurveyedGroup, isLate: () => boolean): Promise<void> {
-    const [{ draft }, { objects, clock }] = [this.#writer, this.#options];
+    const { draft } = this.#writer;
+    const { objects, clock } = this.#options;
     const { group, leftOut, second } = surveyed;
     const chain = this.#chainFor(group);
     const knownIndex = chain.events.at(-1)?.index ?? 0;
@@ -230,7 +283,8 @@ export class Uploader {
     const reached = this.#waiting.findLastIndex(({ indexes }) =>
       draft.groups.every(({ group, last }) => last.index >= (indexes[group] ?? 0)),
     );
-    const checkpoint = this.#waiting.splice(0, reached + 1).at(-1);
+    const checkpoint = this.#waiting[reached];
+    this.#waiting = this.#waiting.slice(reached + 1);
     // A group with a slow clock can lower the time to one that the other groups cannot restore.
     if (checkpoint !== undefined && checkpoint.ms >= draft.fromMs) draft.checkpoint = checkpoint;
   }

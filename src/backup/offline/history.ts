@@ -1,5 +1,5 @@
 // The history of a group, wherever it lies: in a backup, in the directory of a stopped server, or
-// on running servers. `past-state.ts` replays all of them.
+// on running servers. `past/state.ts` replays all of them.
 
 import { join } from 'node:path';
 import {
@@ -87,7 +87,7 @@ export function endsAfter(
 ): boolean {
   if (bound.kind !== 'time' || bound.stops === undefined) return !isWithin(end, bound);
   const stop = bound.stops.get(group);
-  // Groups without a part of the event may be needed up to its stamp (past-event.ts).
+  // Groups without a part of the event may be needed up to its stamp (past/event.ts).
   return stop === undefined ? end.stamp > bound.ms + 1 : end.index >= stop.index;
 }
 

@@ -79,7 +79,8 @@ export class ColdReads {
   #isCheckDue = false;
   /** The postponed queue whose turn it is. */
   #admitted: Queue | undefined;
-  #resumed: Waiting | undefined;
+  /** The read that `#run` is running again, and whether it had to be set aside once more. */
+  #resumed: { readonly read: Waiting; waitsAgain: boolean } | undefined;
 
   constructor(options: ColdReadsOptions) {
     this.#options = options;
@@ -87,7 +88,7 @@ export class ColdReads {
 
   /** Returns true if an earlier read of its client waits. It is then run after that one. */
   holdsBack(pending: PendingRead): boolean {
-    if (this.#queues.size === 0 || pending === this.#resumed?.pending) return false;
+    if (this.#queues.size === 0 || pending === this.#resumed?.read.pending) return false;
     const queue = this.#queues.get(pending.connection)?.get(pending.client);
     if (queue === undefined) return false;
     // If earlier reads are not examined yet, they have found no space.
@@ -104,7 +105,7 @@ export class ColdReads {
   /** Whether the running read may be set aside. */
   mayWait(pending: PendingRead): boolean {
     if (!this.#options.machine.cold.isFetchUseful) return false;
-    const resumed = this.#resumed;
+    const resumed = this.#resumed?.read;
     if (resumed?.pending !== pending) return true;
     const { releases, byteLength } = resumed;
     return releases.length < fetchesPerReadMax && byteLength < memoryShares.pinnedBytes;
@@ -129,7 +130,7 @@ export class ColdReads {
       lane.postponed.add(queue);
       this.#checkLater();
     }
-    if (this.#resumed?.pending === pending) this.#resumed = undefined;
+    if (this.#resumed?.read.pending === pending) this.#resumed.waitsAgain = true;
   }
 
   #laneOf(needed: readonly ColdData[]): Lane {
@@ -214,11 +215,11 @@ export class ColdReads {
   /** Returns false if the read still waits. */
   #run(read: Waiting): boolean {
     if (read.isFetching) return false;
-    this.#resumed = read;
+    const resumed = { read, waitsAgain: false };
+    this.#resumed = resumed;
     this.#options.run(read.pending);
-    const hasRun = this.#resumed !== undefined;
     this.#resumed = undefined;
-    return hasRun;
+    return !resumed.waitsAgain;
   }
 }
 

@@ -67,9 +67,11 @@ export class WebConsole {
       case 'exchange': {
         const input = await readBody(request, inputBytesMax);
         if (input === undefined) return tooLarge;
-        // The user may change during either wait.
-        const answer = findLogin() && (await exchange(login, tunnelId, Number(sequence), input));
-        return (findLogin() && answer) ?? loggedOut;
+        // An administrator may delete the user or change its password during either wait. Its
+        // commands must then not run, nor their replies reach the browser.
+        if (findLogin() === undefined) return loggedOut;
+        const answer = await exchange(login, tunnelId, Number(sequence), input);
+        return findLogin() === undefined ? loggedOut : answer;
       }
       default:
         return notFound;

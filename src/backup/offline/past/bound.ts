@@ -13,7 +13,7 @@ export type Bound =
       readonly ms: number;
       /**
        * By group: its part of an event, whose stamp is after `ms`. The log of such a group is
-       * included up to just before that record (past-event.ts).
+       * included up to just before that record (event.ts).
        */
       readonly stops?: ReadonlyMap<number, Stop>;
       /** With `stops`: the logs of the other groups are included up to this stamp instead. */

@@ -7,7 +7,7 @@
 //
 //   hold [MSET, MSET, FLUSHALL, MSET] ─▶ decide ─▶ release: runs all four
 //
-// The log then ends before the release, with the lock still open, and past-commits.ts commits only
+// The log then ends before the release, with the lock still open, and commits.ts commits only
 // the parts before the event.
 
 import type { LogView } from '../../../../raft/internal.js';
