@@ -49,7 +49,7 @@ export function promiseOptions(
   return { promiseMs, earlierPromiseTicks };
 }
 
-export class Lease {
+export class ReadLease {
   readonly #durationMs: number;
   #sent: { readonly round: number; readonly atMs: number } | undefined;
   #untilMs = Number.NEGATIVE_INFINITY;

@@ -78,7 +78,7 @@ import { Health } from './health/health.js';
 import { IdleFrame } from './idle-frame.js';
 import { LeaderClock } from './leader-clock.js';
 import { LeadershipChanges } from './leadership-changes.js';
-import { Lease, leaseMilliseconds, promiseOptions } from './lease.js';
+import { leaseMilliseconds, promiseOptions, ReadLease } from './lease.js';
 import { LogCheck } from './log-check.js';
 import type { LogSpace } from './log-space.js';
 import {
@@ -932,7 +932,7 @@ export class RaftNode {
       machine: config.machine,
       clock: config.clock,
       leaderClock: this.#clock,
-      lease: usesLease ? new Lease(leaseMilliseconds(electionTicks, tickMs)) : undefined,
+      lease: usesLease ? new ReadLease(leaseMilliseconds(electionTicks, tickMs)) : undefined,
       followerTimeoutMs: config.options.followerReadTimeoutMilliseconds,
       events: config.events,
     });

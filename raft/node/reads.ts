@@ -14,7 +14,7 @@ import type { Clock } from '../effects/effects.js';
 import type { StateMachine } from '../state-machine.js';
 import { FollowerReads } from './follower-reads.js';
 import type { LeaderClock } from './leader-clock.js';
-import type { Lease } from './lease.js';
+import type { ReadLease } from './lease.js';
 import { PendingReads } from './pending-reads.js';
 
 export interface ReadEvents {
@@ -52,7 +52,7 @@ export interface ReadsOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly leaderClock: Pick<LeaderClock, 'nowMs'>;
   /** Undefined: every read asks a majority. */
-  readonly lease: Lease | undefined;
+  readonly lease: ReadLease | undefined;
   /** How long a read waits at a follower. */
   readonly followerTimeoutMs: number;
   readonly events: ReadEvents;

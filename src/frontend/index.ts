@@ -17,7 +17,7 @@ export type {
   ServerContext,
   ThreadLoad,
 } from './server-context.js';
-export { SnapshotLeases } from './snapshot-leases.js';
+export { SnapshotPins } from './snapshot-pins.js';
 export { KeyWatch } from './subscriptions/key-watch.js';
 export {
   type CertificateFiles,

@@ -50,7 +50,7 @@ import type { CommandFacts } from './command-facts.js';
 import type { Session } from './connection/session.js';
 import type { MemberAdministration } from './member-administration.js';
 import type { SentinelView } from './sentinel-view.js';
-import type { SnapshotLeases } from './snapshot-leases.js';
+import type { SnapshotPins } from './snapshot-pins.js';
 import type { KeyTracking } from './subscriptions/key-tracking.js';
 import type { Subscriptions } from './subscriptions/subscriptions.js';
 import type { PresentCertificates } from './tls/first-bytes.js';
@@ -170,11 +170,11 @@ export interface ReplicaContext {
     readonly take: (done: SnapshotTaken) => void;
     /** See `SnapshotStore.hold`. */
     readonly hold: (snapshot: Snapshot, done: (error: Error | undefined) => void) => void;
-    /** As `SnapshotOffer.leaseSnapshot`. */
-    readonly leaseAtCut: (cut: string) => Promise<Snapshot>;
+    /** As `SnapshotOffer.pinSnapshot`. */
+    readonly pinAtCut: (cut: string) => Promise<Snapshot>;
   };
   /** Snapshots that are being read over a connection. */
-  readonly leases: SnapshotLeases;
+  readonly pins: SnapshotPins;
   /** Left out where there are no files, as in the simulator. */
   readonly history?: HistoryAccess;
   /** Resolves with whether the replica has applied every write that was acknowledged before. */

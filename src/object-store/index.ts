@@ -3,9 +3,9 @@
 //
 // This folder imports nothing else of Holt, and is never loaded in a server's process.
 
+export { BucketLock } from './bucket-lock.js';
 export { DirectoryStore, type SpaceCheck } from './directory-store.js';
 export { type Cipher, compress, decompress, decryptor, encryptor } from './encoding.js';
-export { Lease } from './lease.js';
 export { ageExports, s3Exports } from './libraries.js';
 export {
   type Chunks,

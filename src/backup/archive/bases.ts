@@ -26,7 +26,7 @@ export function uploadBase(
 ): Promise<Pick<Base, 'index' | 'stamp' | 'byteLength' | 'contents'>> {
   const upload = async ({ source }: { source: ArchiveSource }) => {
     const { leaseId, manifest: snapshot } = await source.beginBase();
-    // A read reports a lease that has ended.
+    // A read reports a pin that has ended.
     const cancel = timers.every(renewalMs, () => source.renewBase(leaseId).catch(() => {}));
     try {
       const { index, stamp, snapshotId } = snapshot;

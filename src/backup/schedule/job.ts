@@ -6,7 +6,7 @@ import type { BackupPlace, BackupRecord, HookOutcome } from './kept-backups.js';
 
 /** Its `directory` may be `s3://bucket/path`. */
 export interface BackupJob extends BackupPlace {
-  /** Identifies the server that holds the lease in a bucket. */
+  /** Identifies the server that holds the lock in a bucket. */
   readonly serverId: string;
   /** Public keys in the age format; none: no encryption. */
   readonly encryptTo: readonly string[];

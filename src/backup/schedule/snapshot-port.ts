@@ -15,11 +15,11 @@ import {
 
 /** What a replica offers to backups and exports. */
 export interface SnapshotOffer {
-  readonly leases: { use(snapshotId: string): Snapshot | undefined; end(snapshotId: string): void };
+  readonly pins: { use(snapshotId: string): Snapshot | undefined; end(snapshotId: string): void };
   /** Whether the state has all writes that were acknowledged before the call. */
   confirmState(): Promise<boolean>;
-  /** Takes a snapshot of the present state, or as part of a cut, and begins a lease of it. */
-  leaseSnapshot(cut?: string): Promise<Snapshot>;
+  /** Takes a snapshot of the present state, or as part of a cut, and begins a pin of it. */
+  pinSnapshot(cut?: string): Promise<Snapshot>;
 }
 
 export interface SnapshotPortOptions {
@@ -45,7 +45,7 @@ export class SnapshotPort {
   readonly #reader = new FrameReader(numberedFrames);
   /** Made at the same time, and sent in their order. */
   readonly #answers: Promise<Buffer[]>[] = [];
-  #leased: { readonly offer: SnapshotOffer; readonly snapshot: Snapshot } | undefined;
+  #pinned: { readonly offer: SnapshotOffer; readonly snapshot: Snapshot } | undefined;
   #isTaking = false;
   #archiveRequests = 0;
   #isClosed = false;
@@ -69,12 +69,12 @@ export class SnapshotPort {
       return this.#connection.write(snapshotFrame(snapshotKind.waiting), () => {});
     this.#idleMs += waitingMs;
     if (this.#idleMs > idleMsMax) return this.#connection.destroy();
-    this.#leased?.offer.leases.use(this.#leased.snapshot.manifest.snapshotId);
+    this.#pinned?.offer.pins.use(this.#pinned.snapshot.manifest.snapshotId);
   }
 
   #release(): void {
-    this.#leased?.offer.leases.end(this.#leased.snapshot.manifest.snapshotId);
-    this.#leased = undefined;
+    this.#pinned?.offer.pins.end(this.#pinned.snapshot.manifest.snapshotId);
+    this.#pinned = undefined;
   }
 
   #onData(chunk: Buffer): void {
@@ -112,7 +112,7 @@ export class SnapshotPort {
     if (kind === snapshotKind.archive) return this.#answerArchive(text);
     const [replicaId = '', cut] = kind === snapshotKind.cut ? text.split(' ') : [text];
     const isBegin = kind === snapshotKind.begin || sizeOfCut(cut ?? '') !== undefined;
-    if (!isBegin || this.#isTaking || this.#leased !== undefined) {
+    if (!isBegin || this.#isTaking || this.#pinned !== undefined) {
       throw new Error('it does not understand the request');
     }
     const offer = this.#options.find(replicaId);
@@ -120,8 +120,8 @@ export class SnapshotPort {
     this.#isTaking = true;
     try {
       await this.#confirm(offer);
-      const snapshot = await offer.leaseSnapshot(cut);
-      this.#leased = { offer, snapshot };
+      const snapshot = await offer.pinSnapshot(cut);
+      this.#pinned = { offer, snapshot };
       if (this.#isClosed) this.#release();
       return JSON.stringify(snapshot.manifest);
     } finally {
@@ -148,8 +148,8 @@ export class SnapshotPort {
   }
 
   async #read(name: string, offset: number): Promise<Buffer> {
-    const leased = this.#leased;
-    const snapshot = leased?.offer.leases.use(leased.snapshot.manifest.snapshotId);
+    const pinned = this.#pinned;
+    const snapshot = pinned?.offer.pins.use(pinned.snapshot.manifest.snapshotId);
     if (snapshot === undefined) throw new Error('the snapshot is gone');
     // A name must be one of the snapshot's files before it becomes part of a path.
     if (name !== manifestName && !snapshot.manifest.files.some((file) => file.name === name)) {

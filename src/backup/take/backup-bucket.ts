@@ -3,15 +3,15 @@
 //   PREFIX/backup-20260301T020000Z-3f9a1c2e/   as `holt backup` uploads it
 //   PREFIX/.holt-schedule-CLUSTER/             lease-SERVER, hook.json
 //
-// A backup's manifest is written last and deleted first. So the holder of the lease can delete
+// A backup's manifest is written last and deleted first. So the holder of the lock can delete
 // this cluster's uploads that have none.
 
 import { join } from 'node:path';
 import { makeScratch, type Scratch } from '../../disk/index.js';
 import {
+  BucketLock,
   type Cipher,
   encryptor,
-  Lease,
   type ObjectStore,
   putJson,
   readJson,
@@ -45,7 +45,7 @@ export class BucketDestination implements BackupDestination {
   readonly #prefix: string;
   readonly #clusterId: string;
   readonly #hookKey: string;
-  readonly #lease: Lease;
+  readonly #lock: BucketLock;
   readonly #encrypt: Cipher | undefined;
   readonly #scratch: Scratch;
   /** What `list` has found, by the names of the backups. */
@@ -60,7 +60,7 @@ export class BucketDestination implements BackupDestination {
     this.#prefix = prefix;
     this.#clusterId = job.clusterId;
     this.#hookKey = `${work}hook.json`;
-    this.#lease = new Lease(store, `${work}lease-`, job.serverId);
+    this.#lock = new BucketLock(store, `${work}lease-`, job.serverId);
     this.#encrypt = encryptor(job.encryptTo);
     this.#scratch = onDisk(this.disk, () =>
       makeScratch({ parent: this.disk, purpose: 'backup', heedsSignals: false }),
@@ -68,11 +68,11 @@ export class BucketDestination implements BackupDestination {
   }
 
   lock(): Promise<boolean> {
-    return this.#lease.acquire();
+    return this.#lock.acquire();
   }
 
   async close(): Promise<void> {
-    await this.#lease.release();
+    await this.#lock.release();
     this.#scratch.remove();
   }
 
@@ -104,7 +104,7 @@ export class BucketDestination implements BackupDestination {
     const errors: unknown[] = [];
     try {
       for (const name of this.#unfinished) {
-        await this.#lease.confirm();
+        await this.#lock.confirm();
         // Its uploader may only have been slow.
         if ((await readManifest(this.#store, this.#prefixOf(name))) !== undefined) continue;
         await this.#removeObjects(name);
@@ -123,23 +123,23 @@ export class BucketDestination implements BackupDestination {
   }
 
   beforeVerifying(byteLength: number): Promise<void> {
-    return this.#lease.extend(Math.ceil(byteLength / slowestDiskBytesPerMs));
+    return this.#lock.extend(Math.ceil(byteLength / slowestDiskBytesPerMs));
   }
 
   async publish(directory: string, record: () => BackupRecord): Promise<BackupRecord> {
     let backup = record();
     const { name, files, clusterId } = backup;
-    await this.#lease.extend(0);
+    await this.#lock.extend(0);
     const beforeManifest = async (): Promise<BackupRecord> => {
-      await this.#lease.confirm();
+      await this.#lock.confirm();
       backup = record();
       return backup;
     };
     const upload = { directory, files, clusterId, encrypt: this.#encrypt, beforeManifest };
     await uploadBackup(this.#store, this.#prefixOf(name), upload);
-    // If the lease expired just before the manifest arrived, another server may have deleted the
+    // If the lock expired just before the manifest arrived, another server may have deleted the
     // data. Older backups must not be deleted for this one then.
-    await this.#lease.confirm();
+    await this.#lock.confirm();
     await openBackup(this.#store, this.#prefixOf(name)).catch(async (error) => {
       if (error.code === 'damaged') await this.#store.remove(this.#prefixOf(name) + manifestName);
       throw error;

@@ -21,7 +21,7 @@ export const historyHelp = [
   '    Return the start and the events of the history of the whole cluster as JSON.',
 ];
 
-const noLease = errorReply(
+const noPin = errorReply(
   'ERR no such lease of the history: it has ended, or the disk is short of space',
 );
 const wordCounts = new Map(Object.entries({ begin: 1, read: 4, renew: 2, end: 2, list: 1 }));
@@ -38,8 +38,8 @@ export function runHistory(context: ServerContext, words: readonly Buffer[]): Re
     const offered = confirmState().then((isCurrent) => history.offer(isCurrent));
     return whenSettled(context, offered, (offer) => Buffer.from(JSON.stringify(offer)));
   }
-  if (action === 'end') return history.end(leaseId) ? okReply : noLease;
-  if (!history.renew(leaseId)) return noLease;
+  if (action === 'end') return history.end(leaseId) ? okReply : noPin;
+  if (!history.renew(leaseId)) return noPin;
   if (action === 'renew') return okReply;
   const offset = parseCount(words[3]!);
   if (offset === undefined || offset < 0 || !Number.isSafeInteger(offset)) return errors.notInteger;

@@ -40,7 +40,7 @@ export const backupHelp = [
 ];
 
 const hasOtherData = errorReply('ERR the data of this replica differs from that of the others');
-const noLease = errorReply(
+const noPin = errorReply(
   'ERR no such backup: it was ended, or nothing was read of it for too long',
 );
 
@@ -57,7 +57,7 @@ export function runBackup(context: ServerContext, words: readonly Buffer[]): Rep
     return users === undefined ? null : Buffer.from(users);
   }
   if (action === 'end' && words.length === 3) {
-    return context.replica?.leases.end(words[2]!.toString('latin1')) ? okReply : noLease;
+    return context.replica?.pins.end(words[2]!.toString('latin1')) ? okReply : noPin;
   }
   return errors.syntax;
 }
@@ -69,7 +69,7 @@ function differs({ problems, topology }: ServerContext): boolean {
 function begin({ replica }: ServerContext): Reply | Blocking {
   if (replica === undefined) return noStateReply;
   return withNewSnapshot(replica, (snapshot, answer) => {
-    replica.leases.begin(snapshot);
+    replica.pins.begin(snapshot);
     answer(manifestOf(snapshot));
   });
 }
@@ -79,14 +79,14 @@ function manifestOf({ manifest }: Snapshot): Reply {
 }
 
 function beginAtCut(context: ServerContext, cut: string): Reply | Blocking {
-  const leaseAtCut = context.replica?.snapshots.leaseAtCut;
-  if (leaseAtCut === undefined || sizeOfCut(cut) === undefined) return errors.syntax;
-  return whenSettled(context, leaseAtCut(cut), manifestOf);
+  const pinAtCut = context.replica?.snapshots.pinAtCut;
+  if (pinAtCut === undefined || sizeOfCut(cut) === undefined) return errors.syntax;
+  return whenSettled(context, pinAtCut(cut), manifestOf);
 }
 
 function read({ replica }: ServerContext, words: readonly Buffer[]): Reply {
-  const snapshot = replica?.leases.use(words[2]!.toString('latin1'));
-  if (snapshot === undefined) return noLease;
+  const snapshot = replica?.pins.use(words[2]!.toString('latin1'));
+  if (snapshot === undefined) return noPin;
   const name = words[3]!.toString('latin1');
   const offset = parseCount(words[4]!);
   if (offset === undefined || offset < 0 || !Number.isSafeInteger(offset)) return errors.notInteger;

@@ -7,7 +7,7 @@ import type { ReplicaHistory } from '../history/replica-history.js';
 import type { LogSource } from './log-source.js';
 
 export interface ArchiveSource extends Pick<LogSource, keyof LogSource> {
-  /** Takes a snapshot that has all committed entries. An unused lease ends after a minute. */
+  /** Takes a snapshot that has all committed entries. An unused pin ends after a minute. */
   beginBase(): Promise<{ readonly leaseId: string; readonly manifest: SnapshotManifest }>;
   /** `name`: `SNAPSHOT-ID/FILE`. Returns a piece of the file. */
   readBase(leaseId: string, name: string, offset: number): Promise<Buffer>;
@@ -28,13 +28,13 @@ export function archiveSource(
     async beginBase() {
       if (!(await offer.confirmState()))
         throw new Error('it is behind, or its group has no leader');
-      const { manifest } = await offer.leaseSnapshot();
-      // A leased snapshot would keep all later log, however slow the bucket is. A lease of history
+      const { manifest } = await offer.pinSnapshot();
+      // A pinned snapshot would keep all later log, however slow the bucket is. A pin of history
       // does not, and ends when the disk is short of space.
       try {
         return { leaseId: history.offer(true).leaseId, manifest };
       } finally {
-        offer.leases.end(manifest.snapshotId);
+        offer.pins.end(manifest.snapshotId);
       }
     },
     readBase: (leaseId, name, offset) => history.read(leaseId, name, offset),

@@ -18,7 +18,7 @@ import { VoterMemory } from './voter-memory.js';
 
 export interface CapacityWatchOptions
   extends Pick<FlowControlOptions, 'journal' | 'onKeyLimit' | 'onOpen'>,
-    Pick<KeptParts, 'endOlderLeases' | 'onStuck'> {
+    Pick<KeptParts, 'endOlderPins' | 'onStuck'> {
   readonly own: OwnCapacity;
   /** Read for each use, because CONFIG SET changes them. */
   readonly settings: Readonly<Pick<ServerOptions, 'maxmemorySamples'>>;
@@ -89,8 +89,8 @@ export class CapacityWatch {
   }
 
   start(clients: WaitingClients): void {
-    const { own, node, endOlderLeases, onStuck } = this.#options;
-    own.start({ node, followers: this.flow.followers, endOlderLeases, onStuck });
+    const { own, node, endOlderPins, onStuck } = this.#options;
+    own.start({ node, followers: this.flow.followers, endOlderPins, onStuck });
     this.#cancelLooks = nodeTimers.every(lookMs, () => {
       this.#voterMemory.look();
       this.#eviction.look(clients);

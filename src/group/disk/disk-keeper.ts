@@ -77,7 +77,7 @@ export interface KeptParts {
     readonly transferSeconds: number;
   };
   /** Backups and exports lose all snapshots but the newest. */
-  readonly endOlderLeases: () => void;
+  readonly endOlderPins: () => void;
   /** The data fits, but the snapshot that would free the log has found no room for this long. */
   readonly onStuck: (milliseconds: number) => void;
 }
@@ -299,7 +299,7 @@ export class DiskKeeper implements LogSpace, Backlog {
   // ---------------------------------------------------------------------------- acting
 
   /** What is too much is taken from the replicas in proportion to what they have. */
-  #giveWay(balance: Balance, { node, endOlderLeases }: KeptParts): void {
+  #giveWay(balance: Balance, { node, endOlderPins }: KeptParts): void {
     const { own, total, historyBytesMax, spareBytesMax } = balance;
     const { journal, history, store } = this.#options;
     journal.trimSpares(own.spareBytes * shareOf(spareBytesMax, total.spareBytes));
@@ -308,7 +308,7 @@ export class DiskKeeper implements LogSpace, Backlog {
     const ownBytesMax = keptShare * own.historyBytes + unusedBytes - bytesOf(store.superseded);
     history.limitTo(ownBytesMax + journal.byteLength);
     if (this.isReservationLent) {
-      endOlderLeases();
+      endOlderPins();
       node.releaseOlderSnapshots();
     }
     node.compactLog();

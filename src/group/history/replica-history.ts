@@ -1,4 +1,4 @@
-// The history of a running replica: how long it is kept, and how clients read it under a lease.
+// The history of a running replica: how long it is kept, and how clients read it under a pin.
 
 import { basename, join } from 'node:path';
 import {
@@ -31,6 +31,7 @@ import { EventLog, type HistoryEvent } from './event-log.js';
 /** The reply to HOLT BACKUP HISTORY. */
 export interface HistoryOffer {
   readonly format: 1;
+  /** The id of its pin. Released programs read it under this name. */
   readonly leaseId: string;
   /** A reader needs it to replay the log. */
   readonly applyVersion: number;
@@ -69,15 +70,15 @@ export interface ReplicaHistoryOptions {
   readonly log: Record<'info' | 'warn', (fields: object, text: string) => void>;
 }
 
-interface Lease {
+interface Pin {
   readonly files: AcquiredHistory;
   cancelEnd?: () => void;
 }
 
 const trimMs = 1000;
-/** An unused lease ends after this long. */
-const leaseMs = 60_000;
-const leasesMax = 100;
+/** An unused pin ends after this long. */
+const pinMs = 60_000;
+const pinsMax = 100;
 /** A server merges the events of all replicas in one turn. */
 const reportedEventsMax = 100;
 const pieceBytes = 1024 * 1024;
@@ -86,7 +87,7 @@ export class ReplicaHistory {
   readonly #options: ReplicaHistoryOptions;
   readonly #history: History;
   readonly #events: EventLog;
-  readonly #leases = new Map<string, Lease>();
+  readonly #pins = new Map<string, Pin>();
   /** As the disk account has last said. It includes the log. */
   #bytesMax = Number.POSITIVE_INFINITY;
   #wasCutShort = false;
@@ -116,7 +117,7 @@ export class ReplicaHistory {
   stop(): Promise<void> {
     this.#cancelTrims?.();
     this.#cancelTrims = undefined;
-    this.#endLeases();
+    this.#endPins();
     this.#history.stop();
     return this.#events.saved;
   }
@@ -147,16 +148,16 @@ export class ReplicaHistory {
   limitTo(bytes: number): void {
     const { journal, log } = this.#options;
     this.#bytesMax = bytes;
-    // A lease of files that Raft still needs takes no space.
+    // A pin of files that Raft still needs takes no space.
     const isTooLarge = (): boolean => this.byteLength > Math.max(0, bytes - journal.byteLength);
     if (this.#cancelTrims === undefined || !isTooLarge()) return;
     this.#trim();
-    if (this.#leases.size === 0 || !isTooLarge()) return;
+    if (this.#pins.size === 0 || !isTooLarge()) return;
     log.warn(
       { bytes: this.byteLength },
       'deleting history that is being read: the disk needs its space',
     );
-    this.#endLeases();
+    this.#endPins();
     this.#trim();
   }
 
@@ -176,13 +177,13 @@ export class ReplicaHistory {
     this.#events.add({ ...change, index: this.#options.machine.appliedIndex + 1, position });
   }
 
-  /** Begins a lease of everything that the offer lists. */
+  /** Begins a pin of everything that the offer lists. */
   offer(isCurrent: boolean): HistoryOffer {
-    if (this.#leases.size >= leasesMax) throw new Error('too many clients are reading the history');
+    if (this.#pins.size >= pinsMax) throw new Error('too many clients are reading the history');
     const { directory, identity, machine, settings } = this.#options;
     const leaseId = nodeChance.bytes(16).toString('hex');
     const files = this.#history.acquire();
-    this.#leases.set(leaseId, { files });
+    this.#pins.set(leaseId, { files });
     this.renew(leaseId);
     return {
       format: 1,
@@ -208,27 +209,27 @@ export class ReplicaHistory {
     };
   }
 
-  /** Returns false when there is no such lease. */
+  /** Returns false when there is no such pin. */
   renew(leaseId: string): boolean {
-    const lease = this.#leases.get(leaseId);
-    if (lease === undefined) return false;
-    lease.cancelEnd?.();
-    lease.cancelEnd = this.#options.timers.after(leaseMs, () => this.end(leaseId));
+    const pin = this.#pins.get(leaseId);
+    if (pin === undefined) return false;
+    pin.cancelEnd?.();
+    pin.cancelEnd = this.#options.timers.after(pinMs, () => this.end(leaseId));
     return true;
   }
 
-  /** Returns false when there is no such lease. */
+  /** Returns false when there is no such pin. */
   end(leaseId: string): boolean {
-    const lease = this.#leases.get(leaseId);
-    lease?.cancelEnd?.();
-    lease?.files.release();
-    return this.#leases.delete(leaseId);
+    const pin = this.#pins.get(leaseId);
+    pin?.cancelEnd?.();
+    pin?.files.release();
+    return this.#pins.delete(leaseId);
   }
 
   /** `name`: of a segment, or `SNAPSHOT-ID/FILE`. Returns an empty buffer after the end. */
   async read(leaseId: string, name: string, offset: number): Promise<Buffer> {
-    const lease = this.#leases.get(leaseId);
-    const file = lease && fileNamed(lease.files, name);
+    const pin = this.#pins.get(leaseId);
+    const file = pin && fileNamed(pin.files, name);
     if (file === undefined) throw new Error('the history has no such file');
     const piece = Buffer.allocUnsafeSlow(
       Math.max(0, Math.min(pieceBytes, file.byteLength - offset)),
@@ -246,8 +247,8 @@ export class ReplicaHistory {
     );
   }
 
-  #endLeases(): void {
-    for (const leaseId of this.#leases.keys()) this.end(leaseId);
+  #endPins(): void {
+    for (const leaseId of this.#pins.keys()) this.end(leaseId);
   }
 }
 

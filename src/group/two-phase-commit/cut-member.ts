@@ -20,7 +20,7 @@ export interface CutMemberOptions {
 }
 
 export interface CutSnapshots {
-  /** Begins a snapshot, and its lease. Undefined while another one is under way. */
+  /** Begins a snapshot, and its pin. Undefined while another one is under way. */
   readonly take: () => Promise<Snapshot> | undefined;
   readonly discard: (snapshot: Snapshot) => void;
 }

@@ -18,7 +18,7 @@ import {
   SharedPace,
 } from '../../../raft/internal.js';
 import { ClusterView, StandingWatch } from '../../cluster/index.js';
-import { Frontend, ReplicaPort, SnapshotLeases } from '../../frontend/index.js';
+import { Frontend, ReplicaPort, SnapshotPins } from '../../frontend/index.js';
 import {
   ApplyingNote,
   ArchiveBacklog,
@@ -224,8 +224,8 @@ function withPort(
   });
   // The users have to be known before the port listens.
   frontend.onMap(config.map);
-  const leases = new SnapshotLeases((snapshot) => snapshots.acquire(snapshot), nodeTimers);
-  return { ...parts, timers, port, keyChanges, frontend, leases };
+  const pins = new SnapshotPins((snapshot) => snapshots.acquire(snapshot), nodeTimers);
+  return { ...parts, timers, port, keyChanges, frontend, pins };
 }
 
 /** The log, and what applies it. */
@@ -326,7 +326,7 @@ function withAdmission(parts: ReturnType<typeof withRaft>) {
     pendingBytesMax: () => parts.replicated.pendingBytesMax,
     onOpen: () => gate.onSpace(),
     onKeyLimit: (limit) => gate.limitWrites(limit),
-    endOlderLeases: () => parts.leases.endFor(snapshots.superseded),
+    endOlderPins: () => parts.pins.endFor(snapshots.superseded),
     onStuck: (milliseconds) => {
       // The replicas of a group take turns, so that it keeps its majority.
       const turnMs = stuckTurnsMs * machine.writeBacks.position();

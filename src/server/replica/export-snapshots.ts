@@ -16,7 +16,7 @@ export function snapshotsForExports(replica: ExportingReplica): TakeSnapshot {
   const { offer } = replica;
   const take = async (cut: string | undefined): Promise<KeptSnapshot | string> => {
     if (!(await offer.confirmState())) return 'no leader confirms that it has all writes';
-    return keep(replica, await offer.leaseSnapshot(cut));
+    return keep(replica, await offer.pinSnapshot(cut));
   };
   return (done, cut) => {
     take(cut).then(done, ({ message }: Error) => done(message));
@@ -28,12 +28,12 @@ function keep({ node, offer, disk }: ExportingReplica, snapshot: Snapshot): Kept
   return {
     directory: snapshot.path,
     renew() {
-      if (offer.leases.use(snapshotId) === undefined)
+      if (offer.pins.use(snapshotId) === undefined)
         return 'the replica has stopped, or its disk needs the space';
       // The newest one is kept anyway. An older one also keeps the log from being cut.
       const isInTheWay = node.snapshotStatus.newest?.manifest.snapshotId !== snapshotId;
       return disk.isLow && isInTheWay ? 'its disk is nearly full' : undefined;
     },
-    release: () => void offer.leases.end(snapshotId),
+    release: () => void offer.pins.end(snapshotId),
   };
 }

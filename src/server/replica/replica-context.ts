@@ -48,14 +48,14 @@ export function replicaContext(parts: ReplicaParts): ServerContext {
         status: () => node.snapshotStatus,
         changes: () => machine.changesSinceSnapshot,
         take: (done) => node.takeSnapshot(done),
-        leaseAtCut: (cut) => snapshotOffer(node, parts.leases, parts.twoPhase).leaseSnapshot(cut),
+        pinAtCut: (cut) => snapshotOffer(node, parts.pins, parts.twoPhase).pinSnapshot(cut),
         hold: (snapshot, done) =>
           snapshots.hold(snapshot, (error) => {
             done(error);
             gate.blocked.check();
           }),
       },
-      leases: parts.leases,
+      pins: parts.pins,
       history: parts.history,
       confirmState: () => within(nodeTimers, confirmMs, confirmState(node), false),
       locks: parts.twoPhase.orphanedLocks,

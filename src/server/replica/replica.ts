@@ -140,7 +140,7 @@ export class Replica {
   /** Hands over the leadership, answers the commands that were accepted, and closes. */
   async stop(): Promise<void> {
     const { log, node, machine, guard, gate, frontend } = this.#parts;
-    const { leases, housekeeping, capacityWatch, slots, keyChanges } = this.#parts;
+    const { pins, housekeeping, capacityWatch, slots, keyChanges } = this.#parts;
     frontend.clients.stopListening();
     guard.onStopping();
     await this.#handOver();
@@ -150,7 +150,7 @@ export class Replica {
     gate.stop();
     this.#parts.search.stop();
     for (const cancel of this.#cancels) cancel();
-    leases.stop();
+    pins.stop();
     housekeeping.stop();
     slots.stop();
     this.#parts.feeds.stop();
@@ -398,7 +398,7 @@ export class Replica {
   }
 
   get snapshotOffer(): SnapshotOffer {
-    return snapshotOffer(this.#parts.node, this.#parts.leases, this.#parts.twoPhase);
+    return snapshotOffer(this.#parts.node, this.#parts.pins, this.#parts.twoPhase);
   }
 
   get termReport(): TermReport | undefined {

@@ -2,26 +2,26 @@
 
 import type { RaftNode, Snapshot } from '../../../raft/internal.js';
 import type { SnapshotOffer } from '../../backup/schedule/index.js';
-import type { SnapshotLeases } from '../../frontend/index.js';
+import type { SnapshotPins } from '../../frontend/index.js';
 import { confirmState, type TwoPhaseCommit } from '../../group/index.js';
 
 export function snapshotOffer(
   node: RaftNode,
-  leases: SnapshotLeases,
+  pins: SnapshotPins,
   twoPhase: Pick<TwoPhaseCommit, 'takeAtCut'>,
 ): SnapshotOffer {
   const take = (): Promise<Snapshot> =>
     new Promise((resolve, reject) =>
       node.takeSnapshot((error, snapshot) => {
         if (snapshot === undefined) return reject(error);
-        leases.begin(snapshot);
+        pins.begin(snapshot);
         resolve(snapshot);
       }),
     );
   return {
-    leases,
+    pins,
     confirmState: () => confirmState(node),
-    async leaseSnapshot(cut) {
+    async pinSnapshot(cut) {
       // A snapshot that is already under way may lack the last writes.
       if (node.snapshotStatus.isTaking) await new Promise((done) => node.takeSnapshot(done));
       if (cut === undefined) return take();
@@ -31,7 +31,7 @@ export function snapshotOffer(
       }
       return twoPhase.takeAtCut(cut, {
         take: () => (node.snapshotStatus.isTaking ? undefined : take()),
-        discard: ({ manifest }) => leases.end(manifest.snapshotId),
+        discard: ({ manifest }) => pins.end(manifest.snapshotId),
       });
     },
   };

@@ -119,8 +119,8 @@ export interface ReplicaCalls {
   askForArchive(group: number, method: string, args: readonly unknown[]): Promise<Buffer | string>;
   makeReport(group: number, request: ReportRequest): Promise<ReplicaReport>;
   confirmState(group: number): Promise<boolean>;
-  leaseSnapshot(group: number, cut: string | undefined): Promise<Snapshot>;
-  lease(group: number, action: 'use' | 'end', snapshotId: string): void;
+  pinSnapshot(group: number, cut: string | undefined): Promise<Snapshot>;
+  pin(group: number, action: 'use' | 'end', snapshotId: string): void;
 }
 
 /** Served by the main thread. */

@@ -169,21 +169,21 @@ export class RemoteReplica implements RunningReplica {
   /** Each offer is for one snapshot. */
   get snapshotOffer(): SnapshotOffer {
     const [worker, group] = [this.#worker, this.#group];
-    let leased: Snapshot | undefined;
+    let pinned: Snapshot | undefined;
     return {
       confirmState: () => worker.call('confirmState', group),
-      async leaseSnapshot(cut) {
-        leased = await worker.call('leaseSnapshot', group, cut);
-        return leased;
+      async pinSnapshot(cut) {
+        pinned = await worker.call('pinSnapshot', group, cut);
+        return pinned;
       },
-      leases: {
+      pins: {
         use(snapshotId) {
-          worker.notify('lease', group, 'use', snapshotId);
-          return leased;
+          worker.notify('pin', group, 'use', snapshotId);
+          return pinned;
         },
         end(snapshotId) {
-          worker.notify('lease', group, 'end', snapshotId);
-          leased = undefined;
+          worker.notify('pin', group, 'end', snapshotId);
+          pinned = undefined;
         },
       },
     };

@@ -93,8 +93,8 @@ export class WorkerReplicas {
       askForArchive: (group, method, args) => running(group).askForArchive(method, args),
       makeReport: (group, request) => running(group).makeReport(request),
       confirmState: (group) => running(group).snapshotOffer.confirmState(),
-      leaseSnapshot: (group, cut) => running(group).snapshotOffer.leaseSnapshot(cut),
-      lease: (group, action, id) => replicas.get(group)?.snapshotOffer.leases[action](id),
+      pinSnapshot: (group, cut) => running(group).snapshotOffer.pinSnapshot(cut),
+      pin: (group, action, id) => replicas.get(group)?.snapshotOffer.pins[action](id),
     };
   }
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { Lease, leaseMilliseconds } from '../../../raft/node/lease.js';
+import { leaseMilliseconds, ReadLease } from '../../../raft/node/lease.js';
 import { seedsToRun } from '../../faults/seeded-random.js';
 import { SimCluster, type SimRead, type SimReplica } from '../../faults/sim-cluster.js';
 import { SimWorld } from '../../faults/sim-world.js';
@@ -18,7 +18,7 @@ describe('leaseMilliseconds', () => {
 
 describe('Lease', () => {
   it('is counted from when the heartbeats left, not from when they were answered', () => {
-    const lease = new Lease(100);
+    const lease = new ReadLease(100);
     assert.equal(lease.isHeld(0, configuration), false);
     lease.onRoundSent(1, 1_000, configuration);
     assert.equal(lease.isHeld(1_050, configuration), false);
@@ -28,7 +28,7 @@ describe('Lease', () => {
   });
 
   it('is counted from the first time that a round left', () => {
-    const lease = new Lease(100);
+    const lease = new ReadLease(100);
     lease.onRoundSent(1, 1_000, configuration);
     lease.onRoundSent(1, 1_090, configuration);
     lease.onRoundConfirmed(1, 100);
@@ -36,7 +36,7 @@ describe('Lease', () => {
   });
 
   it('is not given by another round', () => {
-    const lease = new Lease(100);
+    const lease = new ReadLease(100);
     lease.onRoundSent(1, 1_000, configuration);
     lease.onRoundSent(2, 1_090, configuration);
     lease.onRoundConfirmed(1, 100);
@@ -46,7 +46,7 @@ describe('Lease', () => {
   });
 
   it('lasts only as long as a majority has promised, and keeps a longer promise', () => {
-    const lease = new Lease(100);
+    const lease = new ReadLease(100);
     lease.onRoundSent(1, 1_000, configuration);
     lease.onRoundConfirmed(1, 40);
     lease.onRoundSent(2, 1_010, configuration);
@@ -56,7 +56,7 @@ describe('Lease', () => {
   });
 
   it('is void in another configuration, until a round of its majority', () => {
-    const lease = new Lease(100);
+    const lease = new ReadLease(100);
     lease.onRoundSent(1, 1_000, configuration);
     lease.onRoundConfirmed(1, 100);
     const next = { voters: ['a', 'b', 'c', 'd'], learners: [] };
@@ -69,7 +69,7 @@ describe('Lease', () => {
   });
 
   it('ends with the leadership, whose rounds are not those of the next', () => {
-    const lease = new Lease(100);
+    const lease = new ReadLease(100);
     lease.onRoundSent(5, 1_000, configuration);
     lease.onRoundConfirmed(5, 100);
     lease.end();

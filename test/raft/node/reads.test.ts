@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Ready } from '../../../raft/core/index.js';
-import { Lease } from '../../../raft/node/lease.js';
+import { ReadLease } from '../../../raft/node/lease.js';
 import { Reads, type ReadsOptions } from '../../../raft/node/reads.js';
 
 const answered: Pick<Ready, 'reads' | 'answers'> = { reads: [], answers: [] };
@@ -34,7 +34,7 @@ class World {
   readonly told: string[] = [];
   readonly reads: Reads;
 
-  constructor(lease?: Lease) {
+  constructor(lease?: ReadLease) {
     const tell = (what: string) => (contexts: readonly unknown[]) => {
       this.told.push(`${what} ${contexts.join()}`);
     };
@@ -82,7 +82,7 @@ describe('Reads of a leader', () => {
   });
 
   it('need no round while a lease is held', () => {
-    const world = new World(new Lease(100));
+    const world = new World(new ReadLease(100));
     const { reads, core } = world;
     core.startedRound = 1;
     reads.onReady(answered, 0);

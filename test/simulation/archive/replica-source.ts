@@ -1,7 +1,7 @@
 // What a simulated replica offers to the uploader, as `src/server/replica/` puts it together.
 
 import assert from 'node:assert/strict';
-import { SnapshotLeases } from '../../../src/frontend/index.js';
+import { SnapshotPins } from '../../../src/frontend/index.js';
 import type { HistoryOffer } from '../../../src/group/history/replica-history.js';
 import {
   ArchiveBacklog,
@@ -34,8 +34,8 @@ export function backlogOf(server: SimServer): ArchiveBacklog | undefined {
 export function startArchiveSource(server: SimServer, backlog: ArchiveBacklog): ArchiveSource {
   const { node, machine, storage, snapshots, timers } = server.process;
   timers.every(backlogCheckMs, () => node.compactLog());
-  const leases = new SnapshotLeases((snapshot) => snapshots.acquire(snapshot), timers);
-  const offer = snapshotOffer(node, leases, { takeAtCut: () => assert.fail('A base has no cut') });
+  const pins = new SnapshotPins((snapshot) => snapshots.acquire(snapshot), timers);
+  const offer = snapshotOffer(node, pins, { takeAtCut: () => assert.fail('A base has no cut') });
   const log = new LogSource({
     journal: storage.journal,
     files: server.disk,
@@ -47,9 +47,9 @@ export function startArchiveSource(server: SimServer, backlog: ArchiveBacklog): 
   return archiveSource(log, offer, historyOf(server));
 }
 
-/** `ReplicaHistory` needs real files. Here a lease has copies of the snapshots. */
+/** `ReplicaHistory` needs real files. Here a pin has copies of the snapshots. */
 function historyOf({ disk, process, world }: SimServer): Parameters<typeof archiveSource>[2] {
-  const leases = new Map<string, ReadonlyMap<string, Buffer>>();
+  const pins = new Map<string, ReadonlyMap<string, Buffer>>();
   return {
     offer() {
       const copies = new Map<string, Buffer>();
@@ -61,16 +61,16 @@ function historyOf({ disk, process, world }: SimServer): Parameters<typeof archi
           copies.set(`${manifest.snapshotId}/${name}`, bytes);
         }
       }
-      const leaseId = `${world.eventCount}-${leases.size}`;
-      leases.set(leaseId, copies);
+      const leaseId = `${world.eventCount}-${pins.size}`;
+      pins.set(leaseId, copies);
       return { leaseId } as HistoryOffer;
     },
     async read(leaseId, name, offset) {
-      const copies = leases.get(leaseId);
-      if (copies === undefined) throw new Error('the lease has ended');
+      const copies = pins.get(leaseId);
+      if (copies === undefined) throw new Error('the pin has ended');
       return copies.get(name)!.subarray(offset, offset + pieceBytes);
     },
-    renew: (leaseId) => leases.has(leaseId),
-    end: (leaseId) => leases.delete(leaseId),
+    renew: (leaseId) => pins.has(leaseId),
+    end: (leaseId) => pins.delete(leaseId),
   };
 }

@@ -66,7 +66,7 @@ export function startFlow(
   keeper.start({
     node,
     followers: flow.followers,
-    endOlderLeases: () => {},
+    endOlderPins: () => {},
     onStuck: () => server.onViolation('has no room for the snapshot that it had reserved'),
   });
   const cancel = timers.every(lookMs, () => flow.look());

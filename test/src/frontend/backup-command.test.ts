@@ -9,7 +9,7 @@ import { type ErrorReply, okReply, type Reply } from '../../../resp/index.js';
 import { runBackup } from '../../../src/frontend/commands/backup.js';
 import type { Blocking } from '../../../src/frontend/commands/table.js';
 import type { ServerContext } from '../../../src/frontend/server-context.js';
-import { SnapshotLeases } from '../../../src/frontend/snapshot-leases.js';
+import { SnapshotPins } from '../../../src/frontend/snapshot-pins.js';
 
 const pieceBytes = 256 * 1024;
 
@@ -34,12 +34,12 @@ describe('HOLT BACKUP', () => {
       status: () => ({ isTaking }),
       take: (done: SnapshotTaken) => void takes.push(done),
     };
-    const leases = new SnapshotLeases(() => () => {}, { after: () => () => {} });
+    const pins = new SnapshotPins(() => () => {}, { after: () => () => {} });
     differing = [];
     const topology = { selfId: 'a', members: ['a', 'b', 'c'] };
     const problems = () => ({ differing: [{ replicaIds: differing }] });
     context = {
-      replica: { snapshots, leases },
+      replica: { snapshots, pins },
       topology,
       problems,
     } as unknown as ServerContext;

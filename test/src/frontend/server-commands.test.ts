@@ -32,7 +32,7 @@ import { Session } from '../../../src/frontend/connection/session.js';
 import type { MemberLog } from '../../../src/frontend/leadership-transfer.js';
 import { MemberAdministration } from '../../../src/frontend/member-administration.js';
 import type { AuditRecord, ServerContext } from '../../../src/frontend/server-context.js';
-import { SnapshotLeases } from '../../../src/frontend/snapshot-leases.js';
+import { SnapshotPins } from '../../../src/frontend/snapshot-pins.js';
 import { KeyTracking } from '../../../src/frontend/subscriptions/key-tracking.js';
 import { Subscriptions } from '../../../src/frontend/subscriptions/subscriptions.js';
 import type { Answer, ClusterRequest } from '../../../src/metadata/requests.js';
@@ -270,7 +270,7 @@ function context(statistics = new Statistics(0)): ServerContext {
       replicateNow: () => {},
       locks: undefined,
       snapshots: {
-        leaseAtCut: () => assert.fail('No backup is taken'),
+        pinAtCut: () => assert.fail('No backup is taken'),
         status: () => ({
           isTaking: false,
           takingMs: undefined,
@@ -283,7 +283,7 @@ function context(statistics = new Statistics(0)): ServerContext {
         take: () => assert.fail('No snapshot was asked for'),
         hold: () => assert.fail('No snapshot was asked for'),
       },
-      leases: new SnapshotLeases(() => assert.fail('No snapshot was asked for'), {
+      pins: new SnapshotPins(() => assert.fail('No snapshot was asked for'), {
         after: () => assert.fail('No snapshot was asked for'),
       }),
       takeOver: () => {},

@@ -1,5 +1,5 @@
 // The history of a running cluster. Replicas take their snapshots at different times, and any of
-// them may fail, so all are leased.
+// them may fail, so all are pinned.
 
 import { RaftError } from '../../../../raft/internal.js';
 import { DirectoryError } from '../../../disk/index.js';
@@ -14,33 +14,28 @@ import {
   type OpenSource,
 } from '../../offline/index.js';
 import { readShards } from '../../take/backup.js';
-import {
-  answerMs,
-  type DownloadOptions,
-  type ReplicaAddress,
-  ReplicaLease,
-} from './replica-lease.js';
+import { answerMs, type DownloadOptions, type ReplicaAddress, ReplicaPin } from './replica-pin.js';
 
-export class LeasedGroup {
+export class PinnedGroup {
   /** Not empty. The replica that reaches furthest back comes first. */
-  readonly leases: readonly ReplicaLease[];
+  readonly pins: readonly ReplicaPin[];
   readonly group: number;
   readonly events: readonly HistoryEvent[];
 
-  constructor(leases: readonly ReplicaLease[]) {
-    const startOf = ({ offer }: ReplicaLease) => offer.start?.index ?? Number.MAX_SAFE_INTEGER;
-    this.leases = leases.toSorted((one, other) => startOf(one) - startOf(other));
-    this.group = leases[0]!.offer.identity.group;
-    this.events = leases.flatMap(({ offer }) => offer.events);
+  constructor(pins: readonly ReplicaPin[]) {
+    const startOf = ({ offer }: ReplicaPin) => offer.start?.index ?? Number.MAX_SAFE_INTEGER;
+    this.pins = pins.toSorted((one, other) => startOf(one) - startOf(other));
+    this.group = pins[0]!.offer.identity.group;
+    this.events = pins.flatMap(({ offer }) => offer.events);
   }
 
-  get start(): ReplicaLease['offer']['start'] {
-    return this.leases[0]!.offer.start;
+  get start(): ReplicaPin['offer']['start'] {
+    return this.pins[0]!.offer.start;
   }
 
   /** Without a leader, nothing is known about the time after the last entry. */
   get endMs(): number {
-    const ends = this.leases.map(({ offer }) =>
+    const ends = this.pins.map(({ offer }) =>
       Math.max(offer.end.stamp, offer.isCurrent ? offer.nowMs : 0),
     );
     return Math.max(...ends);
@@ -54,22 +49,22 @@ export class LeasedGroup {
     const { group, start } = this;
     if (start?.index === 0 && !isWithin(start, bound)) return undefined;
     const problems: string[] = [];
-    const choices = this.leases.flatMap((lease) =>
-      lease.basesFor(bound, options.localSnapshots).map((base, rank) => ({ lease, base, rank })),
+    const choices = this.pins.flatMap((pin) =>
+      pin.basesFor(bound, options.localSnapshots).map((base, rank) => ({ pin, base, rank })),
     );
     // An earlier base of the same replica helps only if the snapshot was damaged, so it comes last.
-    for (const { lease, base } of choices.sort((one, other) => one.rank - other.rank)) {
-      if (!lease.offer.isCurrent && !endsAfter(lease.offer.end, group, bound)) {
-        const end = new Date(lease.offer.end.stamp).toISOString();
-        problems.push(`${lease.title} is behind or has no leader, and its log ends at ${end}`);
+    for (const { pin, base } of choices.sort((one, other) => one.rank - other.rank)) {
+      if (!pin.offer.isCurrent && !endsAfter(pin.offer.end, group, bound)) {
+        const end = new Date(pin.offer.end.stamp).toISOString();
+        problems.push(`${pin.title} is behind or has no leader, and its log ends at ${end}`);
         continue;
       }
       try {
-        return await lease.open(base, options);
+        return await pin.open(base, options);
       } catch (error) {
-        if (error instanceof RaftError) problems.push(`the history of ${lease.title} is damaged`);
+        if (error instanceof RaftError) problems.push(`the history of ${pin.title} is damaged`);
         else if (!(error instanceof DirectoryError) || error instanceof DiskError) throw error;
-        else problems.push(`${lease.title}: ${error.message}`);
+        else problems.push(`${pin.title}: ${error.message}`);
       }
     }
     if (problems.length > 0 || start === undefined) {
@@ -88,33 +83,33 @@ export interface ClusterHistory {
   readonly nowMs: number;
   readonly archive: string | undefined;
   /** Ascending. */
-  readonly groups: readonly LeasedGroup[];
+  readonly groups: readonly PinnedGroup[];
   end(): Promise<unknown>;
 }
 
 /** Throws `DirectoryError` unless a replica of each group answers. */
-export async function leaseHistory(address: ReplicaAddress): Promise<ClusterHistory> {
+export async function pinHistory(address: ReplicaAddress): Promise<ClusterHistory> {
   const shards = await withReplica(address, readShards, answerMs);
   const begin = (connect: string) =>
-    ReplicaLease.begin({ ...address, connect }).catch((error: Error) => error);
+    ReplicaPin.begin({ ...address, connect }).catch((error: Error) => error);
   const outcomes = await Promise.all(
     shards.map(({ replicas }) => Promise.all(replicas.map(begin))),
   );
-  const byShard = outcomes.map((each) => each.filter((it) => it instanceof ReplicaLease));
-  const leases = byShard.flat();
-  const end = () => Promise.all(leases.map((lease) => lease.end()));
+  const byShard = outcomes.map((each) => each.filter((it) => it instanceof ReplicaPin));
+  const pins = byShard.flat();
+  const end = () => Promise.all(pins.map((pin) => pin.end()));
   const failed = byShard.findIndex((each) => each.length === 0);
   if (failed >= 0) {
     await end();
     const reasons = outcomes[failed]!.map((error) => (error as Error).message);
     throw unreadable(`group ${failed + 1} of ${shards.length}`, reasons);
   }
-  const clocks = leases.map(({ offer }) => offer.nowMs).sort((one, other) => one - other);
+  const clocks = pins.map(({ offer }) => offer.nowMs).sort((one, other) => one - other);
   return {
-    clusterId: leases[0]!.offer.identity.clusterId,
+    clusterId: pins[0]!.offer.identity.clusterId,
     nowMs: clocks[Math.floor((clocks.length - 1) / 2)]!,
-    archive: leases.find(({ offer }) => offer.archive !== undefined)?.offer.archive,
-    groups: byShard.map((each) => new LeasedGroup(each)).sort((a, b) => a.group - b.group),
+    archive: pins.find(({ offer }) => offer.archive !== undefined)?.offer.archive,
+    groups: byShard.map((each) => new PinnedGroup(each)).sort((a, b) => a.group - b.group),
     end,
   };
 }

@@ -7,7 +7,7 @@ import { findServer, type ServerArguments } from '../../../tooling/find-server.j
 import { durationText } from '../../../tooling/progress.js';
 import { table } from '../../../tooling/table.js';
 import { type ArchiveReader, findArchive } from '../find-archive.js';
-import { type ClusterHistory, leaseHistory } from './cluster-history.js';
+import { type ClusterHistory, pinHistory } from './cluster-history.js';
 import { archiveOf } from './past-cluster.js';
 
 type Summary = ArchiveReader['summary'];
@@ -26,7 +26,7 @@ export async function runHistory(args: HistoryArguments): Promise<void> {
 }
 
 async function ofCluster(args: HistoryArguments): Promise<Report> {
-  const cluster = await leaseHistory(findServer(args, { effect: 'reads' }));
+  const cluster = await pinHistory(findServer(args, { effect: 'reads' }));
   await cluster.end();
   const { groups } = cluster;
   const untilMs = Math.min(...groups.map(({ endMs }) => endMs));

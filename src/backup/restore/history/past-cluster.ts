@@ -20,8 +20,8 @@ import {
 } from '../../offline/index.js';
 import { type ArchiveReader, findArchive } from '../find-archive.js';
 import { intactSources } from '../intact-sources.js';
-import { type ClusterHistory, leaseHistory } from './cluster-history.js';
-import type { ReplicaAddress } from './replica-lease.js';
+import { type ClusterHistory, pinHistory } from './cluster-history.js';
+import type { ReplicaAddress } from './replica-pin.js';
 import { parseUntil, untilTextOf } from './until.js';
 
 export interface PastRequest extends DecryptionArguments {
@@ -55,10 +55,10 @@ export interface PastCluster extends PastMoment {
 
 type BoundOf = (histories: Parameters<typeof clusterEvents>[0]) => Bound;
 
-/** Holds the history with leases while it runs. Throws `DirectoryError` or `RaftError`. */
+/** Holds the history with pins while it runs. Throws `DirectoryError` or `RaftError`. */
 export async function buildPastCluster(request: PastRequest): Promise<PastCluster> {
   const until = parseUntil(request.until);
-  const cluster = request.cluster && (await leaseHistory(request.cluster));
+  const cluster = request.cluster && (await pinHistory(request.cluster));
   // A relative time must not depend on how long a download takes.
   const nowMs = cluster?.nowMs ?? Date.now();
   const boundOf: BoundOf = (histories) => until(nowMs, clusterEvents(histories));

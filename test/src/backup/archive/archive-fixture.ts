@@ -58,7 +58,7 @@ export class Group {
         const files = [{ name: 'data.db', byteLength: file.length, crc32: crc32(file) }];
         return { leaseId: '', manifest: { ...(at as SnapshotManifest), files } };
       },
-      readBase: async (_lease, _name, offset) => file.subarray(offset),
+      readBase: async (_pin, _name, offset) => file.subarray(offset),
       renewBase: async () => {},
       endBase: async () => {},
     };

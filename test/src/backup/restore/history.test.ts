@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { ReplicaLease } from '../../../../src/backup/restore/history/replica-lease.js';
+import { ReplicaPin } from '../../../../src/backup/restore/history/replica-pin.js';
 import { parseUntil } from '../../../../src/backup/restore/history/until.js';
 import { clusterEvents } from '../../../../src/cluster/history-events.js';
 import { earliestCommonMs } from '../../../../src/cluster/index.js';
@@ -50,7 +50,7 @@ describe('The history of a cluster', () => {
 
   it('says what to do about servers of other releases', async () => {
     const server = await ScriptedServer.start();
-    const begin = () => ReplicaLease.begin({ connect: `127.0.0.1:${server.address.port}` });
+    const begin = () => ReplicaPin.begin({ connect: `127.0.0.1:${server.address.port}` });
     try {
       server.answer = () => '-ERR syntax error\r\n';
       await assert.rejects(begin(), /servers before 0\.15\.0 .* --from/);

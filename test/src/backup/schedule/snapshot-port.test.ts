@@ -16,22 +16,22 @@ const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(reso
 describe('Snapshots for scheduled backups', () => {
   const data = randomBytes(pieceBytes + 10);
   let snapshot: Snapshot;
-  let leases: number;
+  let pins: number;
 
   beforeEach(() => {
     const path = makeDirectory();
     for (const name of ['data.db', 'other']) fs.writeFileSync(join(path, name), data);
     snapshot = { path, manifest: { snapshotId: 'a', files: [{ name: 'data.db' }] } as never };
-    leases = 0;
+    pins = 0;
   });
   afterEach(() => removeDirectories());
 
   function connect(changes: Partial<SnapshotOffer> = {}) {
     const offer: SnapshotOffer = {
-      leases: { use: () => (leases > 0 ? snapshot : undefined), end: () => leases-- > 0 },
+      pins: { use: () => (pins > 0 ? snapshot : undefined), end: () => pins-- > 0 },
       confirmState: async () => true,
-      leaseSnapshot: async () => {
-        leases += 1;
+      pinSnapshot: async () => {
+        pins += 1;
         return snapshot;
       },
       ...changes,
@@ -64,10 +64,10 @@ describe('Snapshots for scheduled backups', () => {
     assert.deepEqual(await link.begin('here'), snapshot.manifest);
     const pieces = await Promise.all([0, 1, 2].map((at) => link.read('data.db', at * pieceBytes)));
     assert.deepEqual(Buffer.concat(pieces), data);
-    assert.equal(leases, 1);
+    assert.equal(pins, 1);
     link.close();
     await nextTurn();
-    assert.equal(leases, 0);
+    assert.equal(pins, 0);
   });
 
   it('refuse an unknown replica, a second snapshot, and files that are not listed', async () => {
@@ -77,7 +77,7 @@ describe('Snapshots for scheduled backups', () => {
     await link.begin('here');
     await assert.rejects(link.begin('here'), /does not understand/);
     await assert.rejects(link.read('other', 0), /no such file/);
-    assert.equal(leases, 1);
+    assert.equal(pins, 1);
   });
 
   it('name earlier releases as a reason only if the server hangs up without a word', async () => {
@@ -94,20 +94,20 @@ describe('Snapshots for scheduled backups', () => {
   it('are taken only of a state that is confirmed, which may take some attempts', async () => {
     const never = connect({ confirmState: async () => false });
     await assert.rejects(never.link.begin('here'), /is behind, or its group has no leader/);
-    assert.equal(leases, 0);
+    assert.equal(pins, 0);
     let attempts = 0;
     await connect({ confirmState: async () => ++attempts === 3 }).link.begin('here');
-    assert.equal(leases, 1);
+    assert.equal(pins, 1);
   });
 
   it('may take long, but not at a server that has fallen silent, which then lets go', async () => {
     let finish = (): void => {};
-    const leaseSnapshot = () =>
+    const pinSnapshot = () =>
       new Promise<Snapshot>((resolve) => {
-        leases += 1;
+        pins += 1;
         finish = () => resolve(snapshot);
       });
-    const { link, tickPort, tickLink } = connect({ leaseSnapshot });
+    const { link, tickPort, tickLink } = connect({ pinSnapshot });
     let outcome = 'waits';
     link.begin('here').catch(({ message }: Error) => {
       outcome = message;
@@ -121,17 +121,17 @@ describe('Snapshots for scheduled backups', () => {
     assert.equal(outcome, 'it does not answer');
     finish();
     await nextTurn();
-    assert.equal(leases, 0);
+    assert.equal(pins, 0);
   });
 
   it('are released when the backup asks for nothing any more, or sends no frames', async () => {
     const idle = connect();
     await idle.link.begin('here');
     for (let count = 0; count < 121; count += 1) idle.tickPort();
-    assert.equal(leases, 0);
+    assert.equal(pins, 0);
     const garbled = connect();
     await garbled.link.begin('here');
     garbled.near.write([Buffer.alloc(32)], () => {});
-    assert.equal(leases, 0);
+    assert.equal(pins, 0);
   });
 });

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { RaftNode, Snapshot, SnapshotTaken } from '../../../../raft/index.js';
-import { SnapshotLeases } from '../../../../src/frontend/snapshot-leases.js';
+import { SnapshotPins } from '../../../../src/frontend/snapshot-pins.js';
 import { settleConfirmations } from '../../../../src/group/confirmation.js';
 import type { KeptSnapshot } from '../../../../src/migration/export/index.js';
 import { snapshotsForExports } from '../../../../src/server/replica/export-snapshots.js';
@@ -24,16 +24,16 @@ function setUp({ isTaking = false } = {}) {
     held.add(path);
     return () => void held.delete(path);
   };
-  const leases = new SnapshotLeases(acquire, { after: () => () => {} });
+  const pins = new SnapshotPins(acquire, { after: () => () => {} });
   const twoPhase = { takeAtCut: () => assert.fail('there is no cut') };
   const outcomes: (KeptSnapshot | string)[] = [];
-  const take = snapshotsForExports({ node, offer: snapshotOffer(node, leases, twoPhase), disk });
+  const take = snapshotsForExports({ node, offer: snapshotOffer(node, pins, twoPhase), disk });
   take((outcome) => outcomes.push(outcome));
   return {
     takers,
     held,
     disk,
-    leases,
+    pins,
     outcomes,
     confirm(isCurrent: boolean) {
       settleConfirmations(reads, isCurrent);
@@ -75,7 +75,7 @@ describe('The snapshot for an export', () => {
   });
 
   it('is given up when it takes space on a disk that is nearly full', async () => {
-    const { disk, leases, outcomes, confirm, finish } = setUp();
+    const { disk, pins, outcomes, confirm, finish } = setUp();
     await confirm(true);
     await finish('kept');
     const kept = outcomes[0] as KeptSnapshot;
@@ -85,7 +85,7 @@ describe('The snapshot for an export', () => {
     assert.equal(kept.renew(), 'its disk is nearly full');
     disk.isLow = false;
     assert.equal(kept.renew(), undefined);
-    leases.stop();
+    pins.stop();
     assert.equal(kept.renew(), 'the replica has stopped, or its disk needs the space');
   });
 });

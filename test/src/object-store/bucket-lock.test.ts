@@ -1,32 +1,32 @@
 import assert from 'node:assert/strict';
-import { Lease } from '../../../src/object-store/lease.js';
+import { BucketLock } from '../../../src/object-store/bucket-lock.js';
 import { MemoryStore } from './memory-store.js';
 
-describe('A lease in a bucket', () => {
+describe('A lock in a bucket', () => {
   let store: MemoryStore;
-  const leases: Lease[] = [];
-  const lease = (owner: string) => leases[leases.push(new Lease(store, 'lease-', owner)) - 1]!;
+  const locks: BucketLock[] = [];
+  const lock = (owner: string) => locks[locks.push(new BucketLock(store, 'lock-', owner)) - 1]!;
   beforeEach(() => {
     store = new MemoryStore();
   });
-  afterEach(() => Promise.all(leases.splice(0).map((each) => each.release())));
+  afterEach(() => Promise.all(locks.splice(0).map((each) => each.release())));
 
   it('goes to exactly one of simultaneous contenders, until it is released', async () => {
-    const results = await Promise.all(['b', 'a', 'c'].map((owner) => lease(owner).acquire()));
+    const results = await Promise.all(['b', 'a', 'c'].map((owner) => lock(owner).acquire()));
     assert.deepEqual(results, [false, true, false]);
-    assert.equal(await lease('0').acquire(), false);
-    await leases[1]!.release();
+    assert.equal(await lock('0').acquire(), false);
+    await locks[1]!.release();
     assert.deepEqual(store.keys(), []);
-    assert(await lease('c').acquire());
+    assert(await lock('c').acquire());
   });
 
   it('returns at once to an owner that has restarted', async () => {
-    assert(await lease('a').acquire());
-    assert(await lease('a').acquire());
+    assert(await lock('a').acquire());
+    assert(await lock('a').acquire());
   });
 
   it('expires by the clock of the store, and its old owner learns that', async () => {
-    const [first, second] = [lease('a'), lease('b')];
+    const [first, second] = [lock('a'), lock('b')];
     await first.acquire();
     await first.extend(60_000);
     store.nowMs = 179_000;

@@ -1,6 +1,6 @@
 // A lock in a bucket that expires when its owner stops renewing it.
 //
-// Each contender writes an object of its own, and then lists them all. It has the lease if no other
+// Each contender writes an object of its own, and then lists them all. It has the lock if no other
 // one is current. Of two contenders, at least one sees the other, so this needs no conditional
 // writes. All times come from the store, so the contenders' clocks do not matter.
 
@@ -13,11 +13,11 @@ import {
   type StoredObject,
 } from './object-store.js';
 
-const leaseMs = 120_000;
+const lockMs = 120_000;
 const renewalMs = 20_000;
 const contentionPausesMs = [50, 500];
 
-export class Lease {
+export class BucketLock {
   readonly #store: ObjectStore;
   readonly #prefix: string;
   readonly #key: string;
@@ -25,7 +25,7 @@ export class Lease {
   #timer: NodeJS.Timeout | undefined;
   #renewal: Promise<unknown> = Promise.resolve();
 
-  /** An `owner` that restarts gets its lease back without waiting. */
+  /** An `owner` that restarts gets its lock back without waiting. */
   constructor(store: ObjectStore, prefix: string, owner: string) {
     this.#store = store;
     this.#prefix = prefix;
@@ -40,7 +40,7 @@ export class Lease {
     return true;
   }
 
-  /** Renews the lease. Throws if another owner has it now. */
+  /** Renews the lock. Throws if another owner has it now. */
   async confirm(): Promise<void> {
     const claim = this.#renewal.then(() => this.#claim(true));
     this.#renewal = claim.catch(() => {});
@@ -49,7 +49,7 @@ export class Lease {
     throw new ObjectStoreError('failed', `Another server has taken over the lease "${url}"`);
   }
 
-  /** From now on the lease lasts `extraMs` longer, for work that keeps timers from running. */
+  /** From now on the lock lasts `extraMs` longer, for work that keeps timers from running. */
   extend(extraMs: number): Promise<void> {
     this.#extraMs = extraMs;
     return this.confirm();
@@ -59,12 +59,12 @@ export class Lease {
     if (this.#timer === undefined) return;
     clearInterval(this.#timer);
     await this.#renewal;
-    // If this fails, the lease expires.
+    // If this fails, the lock expires.
     await this.#store.remove(this.#key).catch(() => {});
   }
 
   async #claim(isHeld = false): Promise<boolean> {
-    await putJson(this.#store, this.#key, { isHeld, validMs: leaseMs + this.#extraMs });
+    await putJson(this.#store, this.#key, { isHeld, validMs: lockMs + this.#extraMs });
     let rivals = await this.#rivals();
     // A mere contender sees this owner's object, and withdraws.
     if (isHeld) rivals = rivals.filter((rival) => rival.isHeld);

@@ -1,4 +1,4 @@
-// A lease of the history of one running replica, and the download of its files.
+// A pin of the history of one running replica, and the download of its files.
 
 import fs from 'node:fs';
 import { join } from 'node:path';
@@ -45,10 +45,10 @@ const command = ['HOLT', 'BACKUP', 'HISTORY'];
 export const answerMs = 10_000;
 const readMs = 60_000;
 const renewMs = 15_000;
-/** A write that was on its way when the lease began has a stamp at most this much earlier. */
+/** A write that was on its way when the pin began has a stamp at most this much earlier. */
 const inFlightMs = 1000;
 
-export class ReplicaLease {
+export class ReplicaPin {
   readonly offer: HistoryOffer;
   readonly #address: ReplicaAddress;
   readonly #renewals: NodeJS.Timeout;
@@ -57,7 +57,7 @@ export class ReplicaLease {
   #directory: string | undefined;
 
   /** Throws `DirectoryError`. */
-  static async begin(address: ReplicaAddress): Promise<ReplicaLease> {
+  static async begin(address: ReplicaAddress): Promise<ReplicaPin> {
     const ask = async (client: AdminClient) =>
       JSON.parse(String(await client.command(...command, 'BEGIN')));
     const offer: HistoryOffer = await withReplica(address, ask, answerMs).catch((error: Error) => {
@@ -68,7 +68,7 @@ export class ReplicaLease {
       );
     });
     if (offer.format === 1 && offer.applyVersion <= applyVersionMax)
-      return new ReplicaLease(address, offer);
+      return new ReplicaPin(address, offer);
     throw new DirectoryError("the servers are newer than this program. Use the servers' release");
   }
 
@@ -167,7 +167,7 @@ export class ReplicaLease {
     for (const file of missing) await withReplica(this.#address, (it) => copy(it, file), readMs);
   }
 
-  /** A failure does not matter here: a lease ends by itself, and a read reports a lost one. */
+  /** A failure does not matter here: a pin ends by itself, and a read reports a lost one. */
   #tell(action: 'RENEW' | 'END'): Promise<unknown> {
     const tell = (client: AdminClient) => client.command(...command, action, this.offer.leaseId);
     return withReplica(this.#address, tell, answerMs).catch(() => undefined);

@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import type { Snapshot } from '../../../raft/index.js';
-import { SnapshotLeases } from '../../../src/frontend/snapshot-leases.js';
+import { SnapshotPins } from '../../../src/frontend/snapshot-pins.js';
 
 const snapshot = { path: '/s', manifest: { snapshotId: 'a' } } as unknown as Snapshot;
 
-describe('Leases of snapshots', () => {
+describe('Pins of snapshots', () => {
   let timers: Map<number, () => void>;
   let held: number;
-  let leases: SnapshotLeases;
+  let pins: SnapshotPins;
 
   beforeEach(() => {
     timers = new Map();
     held = 0;
     let next = 0;
-    leases = new SnapshotLeases(
+    pins = new SnapshotPins(
       () => {
         held += 1;
         return () => {
@@ -39,44 +39,44 @@ describe('Leases of snapshots', () => {
   }
 
   it('keep a snapshot from begin to end', () => {
-    leases.begin(snapshot);
+    pins.begin(snapshot);
     assert.equal(held, 1);
-    assert.equal(leases.use('a'), snapshot);
-    assert(leases.end('a'));
+    assert.equal(pins.use('a'), snapshot);
+    assert(pins.end('a'));
     assert.equal(held, 0);
-    assert.equal(leases.use('a'), undefined);
-    assert(!leases.end('a'));
+    assert.equal(pins.use('a'), undefined);
+    assert(!pins.end('a'));
     assert.equal(timers.size, 0);
   });
 
   it('end by themselves when nobody reads', () => {
-    leases.begin(snapshot);
+    pins.begin(snapshot);
     timePasses();
     assert.equal(held, 0);
-    assert.equal(leases.use('a'), undefined);
+    assert.equal(pins.use('a'), undefined);
   });
 
   it('have one timer, which a read sets back', () => {
-    leases.begin(snapshot);
-    leases.use('a');
-    leases.use('a');
+    pins.begin(snapshot);
+    pins.use('a');
+    pins.use('a');
     assert.equal(timers.size, 1);
     assert.equal(held, 1);
   });
 
   it('last until the last of two backups ends', () => {
-    leases.begin(snapshot);
-    leases.begin(snapshot);
+    pins.begin(snapshot);
+    pins.begin(snapshot);
     assert.equal(held, 1);
-    assert(leases.end('a'));
+    assert(pins.end('a'));
     assert.equal(held, 1);
-    assert(leases.end('a'));
+    assert(pins.end('a'));
     assert.equal(held, 0);
   });
 
   it('are all given back at a stop', () => {
-    leases.begin(snapshot);
-    leases.stop();
+    pins.begin(snapshot);
+    pins.stop();
     assert.equal(held, 0);
     assert.equal(timers.size, 0);
   });
