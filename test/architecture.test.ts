@@ -75,12 +75,12 @@ const searchLevels = [
 ];
 /** Files of `sqlite-sm/` that use particular types by their nature. None switches on all types. */
 const usersOfTypes: Readonly<Record<string, readonly string[]>> = {
+  'compat/deprecated.ts': ['hash', 'stream', 'string'],
   'feeds/cold-values.ts': ['stream'],
   'feeds/definitions.ts': ['stream'],
   'feeds/delivery.ts': ['stream'],
   'feeds/values.ts': ['hash', 'json'],
   'generic-commands/sort.ts': ['hash', 'list', 'set', 'sorted-set'],
-  'index.ts': ['hash', 'stream', 'string'],
   'internal.ts': ['json'],
   'machine/key-index.ts': ['stream'],
   'redis-interop/import/replicated-commands.ts': ['sorted-set'],
@@ -208,7 +208,10 @@ const layers: readonly { readonly folder: string; readonly may: readonly RegExp[
     may: [/^src\/client\/index\.ts$/, /^yargs/, /^node:/],
   },
   { folder: 'scripts', may: [/^rolldown$/, /^src\/(object-store\/|code-cache\.ts$)/, /^node:/] },
-  { folder: 'examples', may: [/^(io)?redis$/, /^better-sqlite3$/, /^holt\/raft$/, /^node:/] },
+  {
+    folder: 'examples',
+    may: [/^(io)?redis$/, /^better-sqlite3$/, /^holt\/(raft|resp|sqlite-sm)$/, /^node:/],
+  },
   {
     folder: 'bench',
     may: [
