@@ -81,7 +81,7 @@ const usersOfTypes: Readonly<Record<string, readonly string[]>> = {
   'feeds/delivery.ts': ['stream'],
   'feeds/values.ts': ['hash', 'json'],
   'generic-commands/sort.ts': ['hash', 'list', 'set', 'sorted-set'],
-  'internal.ts': ['json'],
+  'internal.ts': ['hash', 'json', 'stream', 'string'],
   'machine/key-index.ts': ['stream'],
   'redis-interop/import/replicated-commands.ts': ['sorted-set'],
   'scripts/script-calls.ts': ['stream'],
