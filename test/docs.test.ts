@@ -59,7 +59,9 @@ function decisionTable(): string {
     const text = fs.readFileSync(join(folder, name), 'utf8');
     const [title, ...sections] = text.match(/(?<=^##? ).*/gm) ?? [];
     assert(sections.length > 0, `docs/decisions/${name} needs a section for each decision`);
-    const links = sections.map((heading) => `[${heading}](${name}#${anchorOf(heading)})`);
+    const links = sections
+      .filter((heading) => heading !== 'Optimizations that did not pay')
+      .map((heading) => `[${heading}](${name}#${anchorOf(heading)})`);
     return `| [${title}](${name}) | ${links.join(', ')} |\n`;
   });
   return `| Subject | Decisions |\n|---|---|\n${rows.join('')}`;

@@ -22,7 +22,7 @@ const notRun: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'dist/bench/beyond-memory/main.js': 'It is a measurement of an hour',
   },
   'docs/clients.md': { sentinelPassword: 'It is a fragment. sentinel.test.ts has such clients' },
-  'docs/cluster.md': {
+  'docs/cli.md': {
     'cluster init': 'new-cluster.test.ts runs it',
     '--join-as': 'new-cluster.test.ts runs it',
     'cluster create': 'new-cluster.test.ts runs it',
@@ -31,6 +31,8 @@ const notRun: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     '--global': 'It changes the machine. install.test.ts installs into a project',
     'git+URL': 'It needs npm 12. install.test.ts installs from git',
     'node-gyp': 'It compiles SQLite for minutes',
+    useradd: 'It changes the machine. install.test.ts installs a tarball',
+    runuser: 'It needs the user of the service. starting.md has this command',
     systemctl: 'It changes the machine. systemd.test.ts checks the unit',
   },
   'docs/object-storage.md': {
@@ -104,6 +106,9 @@ const stories: Readonly<Record<string, (reader: Reader) => Promise<void>>> = {
   async 'docs/cli.md'(reader) {
     const output = await reader.follow('holt status');
     assert.match(output, /^cluster [\s\S]*\nready\nbacked up[\s\S]*has stopped/);
+    await reader.type('holt stop');
+    await reader.follow('holt init');
+    await reader.follow('--bind 0.0.0.0');
   },
 
   async 'docs/cluster.md'(reader) {
@@ -196,8 +201,6 @@ const stories: Readonly<Record<string, (reader: Reader) => Promise<void>>> = {
     await reader.type('holt start');
     await reader.follow('--join');
     await reader.type('holt stop', 'holt health --live', 'holt stop --dir holt-data-6479');
-    await reader.follow('holt init');
-    await reader.follow('holt server');
   },
 
   async 'docs/testing.md'(reader) {
@@ -209,7 +212,6 @@ const stories: Readonly<Record<string, (reader: Reader) => Promise<void>>> = {
   },
 
   async 'docs/threads.md'(reader) {
-    await reader.type('holt init --dir data --server 10.0.0.1:6379');
     await reader.follow('--threads');
   },
 

@@ -1,5 +1,6 @@
-// `docs/cluster.md`, "Building a cluster step by step", typed as it stands there, on three machines: namespaces of
-// the kernel with addresses of their own, or addresses of loopback where there are none.
+// `docs/cli.md`, "Servers first, groups later", typed as it stands there, on three machines:
+// namespaces of the kernel with addresses of their own, or addresses of loopback where there are
+// none.
 
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
@@ -16,17 +17,17 @@ const deadlineMs = 180_000;
 /** The blocks of commands below a heading. */
 function commandBlocks(page: string, heading: string): string[] {
   const text = fs.readFileSync(join(root, page), 'utf8');
-  const section = text.split(`\n## ${heading}\n`)[1]!.split('\n## ')[0]!;
+  const section = text.split(`\n### ${heading}\n`)[1]!.split('\n## ')[0]!;
   return [...section.matchAll(/```sh\n([\s\S]*?)```/g)].map(([, block]) => block!);
 }
 
 describe('A new cluster on several machines', function () {
   this.timeout(deadlineMs + 10_000);
 
-  it('is made by the commands of docs/cluster.md', async () => {
+  it('is made by the commands of docs/cli.md', async () => {
     const [first, other, last, ...more] = commandBlocks(
-      'docs/cluster.md',
-      'Building a cluster step by step',
+      'docs/cli.md',
+      'Servers first, groups later',
     );
     assert.deepEqual(more, []);
     const third = other!.replaceAll('server-2', 'server-3').replaceAll('10.0.0.2', '10.0.0.3');
