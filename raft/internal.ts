@@ -24,7 +24,7 @@ export type {
   Timers,
   Watchdog,
 } from './effects/effects.js';
-export { nodeChance, nodeClock, nodeTimers } from './effects/nodejs.js';
+export { backgroundTimers, nodeChance, nodeClock, nodeTimers } from './effects/nodejs.js';
 export { nodeDescriptors } from './effects/nodejs-descriptors.js';
 export { EncryptedNetwork, type Introduced } from './effects/nodejs-encryption.js';
 export { nodeFiles } from './effects/nodejs-files.js';

@@ -1,4 +1,4 @@
 // The real files, timers and clock, for a thread that should not load the rest of `raft/`.
 
-export { nodeClock, nodeTimers } from './nodejs.js';
+export { backgroundTimers, nodeClock, nodeTimers } from './nodejs.js';
 export { nodeFiles } from './nodejs-files.js';

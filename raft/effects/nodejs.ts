@@ -4,6 +4,7 @@
 import { randomBytes } from 'node:crypto';
 // The global of this name is a getter, which optimised code has to call.
 import { performance } from 'node:perf_hooks';
+import { BackgroundScheduler } from './background.js';
 import type { Chance, Clock, Timers } from './effects.js';
 
 export const nodeClock: Clock = {
@@ -95,6 +96,9 @@ export const nodeTimers: Timers = {
     setImmediate(callback);
   },
 };
+
+/** For all background tasks of this thread. Each thread loads its own copy of this module. */
+export const backgroundTimers: Timers = new BackgroundScheduler(nodeTimers, nodeClock.monotonicMs);
 
 export const nodeChance: Chance = {
   random: () => Math.random(),

@@ -4,6 +4,8 @@
 // turn of the loop. When each answer brings about the next question, that holds up clients for as
 // long as the two threads exchange messages.
 
+import { backgroundTimers } from '../../raft/effects/index.js';
+
 /** The time for work in one turn of the loop. Work that has begun is finished. */
 const turnMs = 1;
 
@@ -25,7 +27,7 @@ export class ShortTurns {
   #schedule(): void {
     if (this.#isScheduled || this.#waiting.length === 0) return;
     this.#isScheduled = true;
-    setImmediate(() => this.#run());
+    backgroundTimers.atTurnEnd(() => this.#run());
   }
 
   #run(): void {

@@ -113,7 +113,6 @@ export class ReplicaGate {
       ...options.search,
       node,
       machine,
-      timers,
       monotonicMs,
       onWriteLimit: options.onIndexingLimit,
       answer: (pending, reply) => {

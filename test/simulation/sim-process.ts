@@ -383,13 +383,13 @@ export class SimProcess {
     };
     if (search === undefined) {
       const files = new MemorySegments((callback) => timers.after(1, callback));
-      return { files, random, isRecovering: () => false, onFailure };
+      return { timers, files, random, isRecovering: () => false, onFailure };
     }
     const { journal } = storage;
     const lastIndexAtStart = journal.lastIndex;
     const isRecovering = (): boolean =>
       machine.appliedIndex < Math.min(lastIndexAtStart, journal.lastIndex);
-    return { ...search.start(machine, timers), random, isRecovering, onFailure };
+    return { ...search.start(machine, timers), timers, random, isRecovering, onFailure };
   }
 
   /** A quarter of the runs begin with all commands, the others get them on the way. */

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Logger } from 'pino';
 import {
+  backgroundTimers,
   type FileIdentity,
   nodeChance,
   nodeClock,
@@ -182,7 +183,7 @@ async function openMachine(
   const machine = new SqliteStateMachine(
     {
       ...diskOptions,
-      timers: guardedTimers(nodeTimers, onFatal),
+      timers: guardedTimers(backgroundTimers, onFatal),
       clock: nodeClock,
       random: () => nodeChance.random(),
       counts,

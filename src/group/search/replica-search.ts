@@ -1,6 +1,6 @@
 // Connects a replica's search engine with its log and its confirmed reads.
 
-import type { RaftNode, Timers } from '../../../raft/internal.js';
+import type { RaftNode } from '../../../raft/internal.js';
 import type { Reply } from '../../../resp/internal.js';
 import {
   type SearchEngine,
@@ -15,6 +15,7 @@ import { InternalCommand, propose } from '../proposals.js';
 /** What the server or the simulator provides. */
 export type SearchSurroundings = Pick<
   SearchEngineOptions,
+  | 'timers'
   | 'files'
   | 'random'
   | 'isRecovering'
@@ -28,7 +29,6 @@ export type SearchSurroundings = Pick<
 export interface ReplicaSearchOptions extends SearchSurroundings {
   readonly node: RaftNode;
   readonly machine: SqliteStateMachine;
-  readonly timers: Timers;
   readonly monotonicMs: () => number;
   readonly onWriteLimit: (limit: WriteLimit | undefined) => void;
   /** Sends the reply. */

@@ -9,6 +9,7 @@
 
 import {
   type Bus,
+  backgroundTimers,
   isThreadSaturated,
   nodeChance,
   nodeClock,
@@ -196,10 +197,12 @@ function withPort(
   later: () => { node: RaftNode; gate: ReplicaGate; replicated: ReplicatedMachine },
 ) {
   const { config, events, machine, snapshots, settings, measurements, onEvent } = parts;
-  const timers = guardedTimers(nodeTimers, (error) => {
+  const onFatal = (error: Error): void => {
     // A machine that could not apply an entry throws at every call, until the replica has stopped.
     if (!later().replicated.hasFailed) events.onFatal(error);
-  });
+  };
+  const timers = guardedTimers(nodeTimers, onFatal);
+  const background = guardedTimers(backgroundTimers, onFatal);
   const port = new ReplicaPort({
     topology: parts.group.topology,
     settings: settings.values,
@@ -225,7 +228,7 @@ function withPort(
   // The users have to be known before the port listens.
   frontend.onMap(config.map);
   const pins = new SnapshotPins((snapshot) => snapshots.acquire(snapshot), nodeTimers);
-  return { ...parts, timers, port, keyChanges, frontend, pins };
+  return { ...parts, timers, background, port, keyChanges, frontend, pins };
 }
 
 /** The log, and what applies it. */
@@ -361,6 +364,7 @@ function withAdmission(parts: ReturnType<typeof withRaft>) {
     keptEvents: () => keyChanges.kept,
     onIndexingLimit: (limit) => capacityWatch.flow.gate.limitKeys('indexing', limit),
     search: {
+      timers: parts.background,
       files: segments,
       linkThreads: linkThreads(parts.config.linkThreadCount),
       random: () => nodeChance.random(),
@@ -408,6 +412,7 @@ function withBackgroundWork(parts: ReturnType<typeof withAdmission>) {
   });
   const slots = new MovingSlots({
     ...common,
+    timers: parts.background,
     served,
     useVersion: () => versions.useIfKnown(slotMovesVersion),
     clientCommands: () => parts.measurements.statistics.totalCalls + twoPhase.partCount,
@@ -415,6 +420,7 @@ function withBackgroundWork(parts: ReturnType<typeof withAdmission>) {
   });
   const feeds = new FeedDelivery({
     ...common,
+    timers: parts.background,
     onWriteLimit: (limit) => parts.capacityWatch.flow.gate.limitKeys('feeds', limit),
   });
   const housekeeping = new Housekeeping({

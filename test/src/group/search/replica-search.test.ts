@@ -27,7 +27,7 @@ describe('Search at a replica', () => {
     const search = new ReplicaSearch({
       node: { isServing: true, reserve, batchBuffer: Buffer.alloc(2 ** 16) } as unknown as RaftNode,
       machine: harness.machine,
-      timers: { atTurnEnd, after: () => () => {}, every: () => () => {} },
+      timers: { atTurnEnd, after: () => () => {} },
       monotonicMs: () => 0,
       files: new MemorySegments(atTurnEnd),
       random: () => 0.5,
