@@ -2,7 +2,7 @@
 //
 // A LuaError has a value and can be caught by the script. The other errors that a script can catch
 // are thrown before it is known where they happened, and machine.ts makes them LuaErrors: it knows
-// the line, and what the script calls the wrong value.
+// the line, and the name of the variable that has the wrong value.
 //
 // A BudgetError cannot be caught by the script. Neither can any other exception: it is a mistake of
 // ours, or this process lacks something.

@@ -16,7 +16,7 @@ export function withFileSync<Result>(
   }
 }
 
-/** `use` calls `finish` once, which closes the file and then calls `done`. */
+/** `use` must not throw. It calls `finish` once, which closes the file and then calls `done`. */
 export function withFile(
   files: Files,
   path: string,

@@ -19,7 +19,10 @@ export interface MachineListener {
   onNewElements(db: number, name: Buffer): void;
   /** A database was emptied or swapped. The command may still be undone. */
   onFlush(db: number): void;
-  /** @internal It has taken effect. Called on followers too, and again after a restart. */
+  /**
+   * @internal It has taken effect. Called on followers too, and again after a restart. `isHeard`:
+   * this replica answers the client whose command has made the change.
+   */
   onBulkChange?(change: AppliedBulkChange, isHeard: boolean): void;
   /** @internal For writes it is called on followers too, and again after a restart. */
   onShardingRisk?(risk: ShardingRisk, atMs: number): void;

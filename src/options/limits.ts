@@ -10,7 +10,9 @@ export const limits = Object.freeze({
   keyBytesMax,
   /** Bytes of a transaction with its watched keys, which must fit into one entry. */
   transactionBytesMax: 64 * MiB,
-  /** Keys that the commands of a transaction name. Each takes one to three microseconds. */
+  /**
+   * Keys that the commands of a transaction name. Each blocks the group for 1 to 3 microseconds.
+   */
   transactionKeysMax: 2 * 1024 * 1024,
   /** Keys that a client watches. Their versions are read and compared without a pause. */
   watchedKeysMax: 10_000,

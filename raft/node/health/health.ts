@@ -5,10 +5,11 @@
 //   bad-link       for seconds, messages to or from most others are late (`link-delays.ts`)
 //
 // It then tells its ailment in its answers to heartbeats, and campaigns later than the others
-// (`hold-down.ts`). A leader hands over only if the voters without an ailment are a majority
-// without it. That keeps the leadership from going round when all hosts have the same trouble: a
-// leader cannot tell its own bad link from a bad network, but its successor knows that the
-// trouble has stayed. docs/decisions/raft.md#sick-leaders has the alternatives.
+// (`hold-down.ts`). With a slow disk or a bad link, a leader hands over only if the voters without
+// an ailment are a majority without it. That keeps the leadership from going round when all hosts
+// have the same trouble: a leader cannot tell its own bad link from a bad network, but its
+// successor knows that the trouble has stayed. docs/decisions/raft.md#sick-leaders has the
+// alternatives.
 
 import {
   type Ailment,
@@ -50,7 +51,10 @@ interface Voter {
 }
 
 const secondMs = 1000;
-/** A snapshot may slow a healthy disk or link down, but not for four times as long. */
+/**
+ * A snapshot can slow a healthy disk or link for a while. Slowness during a snapshot therefore
+ * counts only a quarter, and has to last four times as long before the leader hands over.
+ */
 const weightBesideSnapshot = 0.25;
 /** A stalled follower delays no write, so it is reported only after this many timeouts. */
 const followerStallTimeouts = 5;
@@ -122,7 +126,7 @@ export class Health {
 
   onWritten(milliseconds: number): void {
     const { core } = this.#options;
-    // An empty frame is not sent to the followers, so it is no race.
+    // Only a write with new entries is compared with the followers, who get no empty frames.
     if (core.durableIndex < core.lastIndex) this.#disk.onWritten(milliseconds);
     this.#stalledMs = 0;
     this.#awaitedMs = 0;

@@ -17,8 +17,10 @@ export interface JsonValue {
   readonly depth: number;
 }
 
-/** Every decimal number with so many digits is the shortest text of its float. */
+/** A decimal with at most so many significant digits, and no zero at its end, prints as itself. */
 const exactDigitsMax = 15;
+/** With more zeros behind the point, the canonical text has an exponent: 0.000001 is 1e-6. */
+const leadingZerosMax = 4;
 const safeIntegerDigitsMax = 18;
 /** For short documents. */
 const reused = Buffer.allocUnsafeSlow(64 * 1024);
@@ -184,7 +186,8 @@ class Parser {
       while (isBelowOne && zeros < fraction && input[first + zeros] === c.zero) zeros++;
       const isShortest = fraction === 1 || input[this.#at - 1] !== c.zero;
       isInteger = false;
-      isCanonical = isShortest && zeros <= 4 && whole + fraction - zeros <= exactDigitsMax;
+      isCanonical =
+        isShortest && zeros <= leadingZerosMax && whole + fraction - zeros <= exactDigitsMax;
     }
     if ((this.#next() | 0x20) === 0x65) {
       const sign = input[++this.#at];

@@ -122,7 +122,10 @@ const jobsMax = 16 * 1024;
 /** Commands, and their bytes, that follow as one transaction. */
 const joinedCommandsMax = 1000;
 const joinedBytesMax = 1024 * 1024;
-/** A read joins a batch after so many tries. The first may only have learned of newer entries. */
+/**
+ * After so many tries without locks, a read goes to the coordinator. The first try often fails
+ * only because this server did not know the groups' latest entries yet (moment-reads.ts).
+ */
 const readTriesMax = 3;
 /** After so many tries, each further one waits for the next tick. */
 const promptTriesMax = 3;
@@ -170,7 +173,10 @@ export class CrossGroupCommands {
     return this.#lanes.size > 0 && this.#lanes.has(session);
   }
 
-  /** The client of a recent request. Undefined also when two links have used its number. */
+  /**
+   * The client that has sent the request with this sequence number. Undefined if the request is too
+   * old, or if the links to two coordinators have both used the number.
+   */
   sessionOf(number: number): Caller | undefined {
     const sessions = [...this.#links.values()].flatMap((link) => link.sessionOf(number) ?? []);
     return sessions.length === 1 ? sessions[0] : undefined;
@@ -240,7 +246,7 @@ export class CrossGroupCommands {
   #goOn(lane: Lane): void {
     const job = lane.jobs[0]!;
     const record = decodeOwn(job.record);
-    // Before anything else is done with each of them.
+    // These limits come first, because the steps below take time for each key and argument.
     if (keyCountOf(record) > keysMax) return this.#split(lane, tooManyKeys, record);
     if (argumentCountOf(record) > argumentsMax) return this.#answer(lane, [tooManyArguments]);
     const asked = askedBy(record);
@@ -291,7 +297,11 @@ export class CrossGroupCommands {
     });
   }
 
-  /** It needs locks even if it only reads. A leader of release 0.5.0 would close its link. */
+  /**
+   * For a transaction with a command such as DBSIZE, which depends on all keys of a group. It goes
+   * to the coordinator even if it only reads. A leader of release 0.5.0 does not know such requests
+   * and would close its link, so the versions of all leaders are checked first.
+   */
   #askWithKeyless(lane: Lane, asked: Asked, division: Division): void {
     const links = [...division.parts.keys()].map(this.#options.linkOf);
     for (const link of links) link.wake();
@@ -360,7 +370,8 @@ export class CrossGroupCommands {
     }
     const { session } = jobs[0]!.pending.connection;
     if (refusals.length > 0) this.#options.scripts?.onRefusals?.(session, refusals);
-    // Events of their keys come on other links, and may have come before this.
+    // Invalidations of the keys come on other links, and may have overtaken this reply. So a
+    // tracking client is told at once not to cache what it has read.
     for (const { pending } of jobs) if (pending.tracked) pending.tracked.isUntold = true;
     this.counts.committed += jobs.length;
     let end = 0;
@@ -373,7 +384,7 @@ export class CrossGroupCommands {
 
   /**
    * A lone MGET may have a longer reply than a transaction may, and old groups cannot lock
-   * all slots for a flush. Their parts are not refused.
+   * all slots for a flush. Such a command is split and sent to each group, instead of refused.
    */
   #answerOrSplit(lane: Lane, replies: readonly Reply[]): void {
     const { monotonicMs, settings } = this.#options;
@@ -392,7 +403,9 @@ export class CrossGroupCommands {
     const group = coordinatorOf(view.map);
     if (group === undefined) return undefined;
     if (!this.#links.has(group)) {
-      // Numbers are taken in the order of decisions, so they need a session of their own.
+      // A group expects the sequence numbers of a link's commands in the order of its log. The
+      // coordinator logs these requests only when it has decided them, so they cannot share a link
+      // with the commands that this server sends to the same group directly.
       const own = { group, server: otherIdOf(server), onAnswers, onOpen: () => this.tick() };
       this.#links.set(group, new GroupCommands({ ...this.#options, ...own }));
     }

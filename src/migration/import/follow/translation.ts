@@ -103,14 +103,18 @@ export function changedDictionary([command, name]: readonly Buffer[]): string | 
 
 function skipsSearch(scope: Scope, name: string, args: readonly Buffer[]): boolean {
   const shown = name.toUpperCase();
-  // A Redis replica may be left to find the documents in its own index.
+  // After `FT.DROPINDEX … DD`, the source may send no DEL for the documents, because a Redis
+  // replica finds them in its own index. The importer has no such index.
   if (deletesDocuments(name, args) && databaseFor(scope, 0) !== undefined) {
     throw new NeedsCopyError(`${shown} has deleted the documents of an index`);
   }
   return isIndexCommand(name);
 }
 
-/** Redis 8 and Valkey may use only the lower 32 bits of the index, and still replicate all 64. */
+/**
+ * Some versions of Redis 8 and Valkey execute LSET with only the lower 32 bits of its index, but
+ * replicate the index as it was given. No list is long enough for the whole of a longer index.
+ */
 function withShortIndex(call: Call): Call {
   const text = call.args[2]!.toString('latin1', 0, 21);
   if (!/^-?\d{10,19}$/.test(text)) return call;

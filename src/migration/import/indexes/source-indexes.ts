@@ -27,7 +27,7 @@ export interface IndexName {
 export interface SourceIndexes {
   /** The database of Holt that gets them. */
   readonly db: number;
-  /** The databases of Holt in which any other index is one too many. */
+  /** The databases of Holt in which an index that the source lacks counts as a difference. */
   readonly covered: readonly number[];
   /** By name, the arguments of FT.CREATE. Undefined for an index that cannot be imported. */
   readonly definitions: ReadonlyMap<string, readonly string[] | undefined>;
@@ -41,7 +41,10 @@ export const unlistedNote =
   'Redis does not report the aliases of indexes, PHONETIC or TEMPORARY, so they are not ' +
   'imported. Add aliases with FT.ALIASADD. Redis cannot list the dictionaries either';
 
-/** `db`: where database 0 goes. Undefined if the source has no search, or that one is left out. */
+/**
+ * `db` is the database of Holt that receives database 0, the only one in which Redis has indexes.
+ * Returns undefined if the source has no search module, or its database 0 is not imported.
+ */
 export async function readIndexes(
   source: Pick<Source, 'database' | 'shards'>,
   db = 0,
@@ -50,7 +53,7 @@ export async function readIndexes(
   const definitions = new Map<string, readonly string[] | undefined>();
   const synonyms = new Map<string, readonly string[]>();
   const problems: string[] = [];
-  // A reconnection changes the list.
+  // A copy, because a reconnection changes `source.shards`.
   for (const shard of [...source.shards]) {
     const names = (await shard.attempt([['SELECT', '0'], ['FT._LIST']]))[1]!;
     if (isError(names) && /unknown command/i.test(names.message)) return undefined;
