@@ -65,29 +65,32 @@ export function planScale(
   const steps = replicaSteps(servers, map.groups, layout, newReplicaId);
   if (typeof steps === 'string') return steps;
 
-  const groups = [...map.groups, ...layout.filter(({ group }) => group >= nextGroup)];
-  const plans =
-    slots === 'even'
-      ? evenSlots({ ...state, map: { ...map, groups }, leavingGroups: leaving })
-      : slots;
+  const newGroups = layout.filter(({ group }) => group >= nextGroup);
+  const groups = [...map.groups, ...newGroups];
+  const scaledState = { ...state, map: { ...map, groups }, leavingGroups: leaving };
+  const plans = slots === 'even' ? evenSlots(scaledState) : slots;
   for (const { group, slots: ranges } of plans) {
     if (leaving.includes(group)) return `group ${group} is being removed`;
     if (ranges.some(([first, last]) => first > last || last >= slotCount)) {
       return `slots are 0 to ${slotCount - 1}, the first one first`;
     }
   }
+  // A repeated command names servers that are already gone.
+  const retiredServers = removedServers.filter((number) =>
+    state.removedServers.every((each) => each.serverNumber !== number),
+  );
   return [
     ...steps,
     ...removedGroups.map((group) => ({ kind: 'retireGroup', group }) as const),
-    // A repeated command names servers that are already gone.
-    ...removedServers
-      .filter((number) => state.removedServers.every((each) => each.serverNumber !== number))
-      .map((serverNumber) => ({ kind: 'retireServer', serverNumber }) as const),
+    ...retiredServers.map((serverNumber) => ({ kind: 'retireServer', serverNumber }) as const),
     { kind: 'planSlots', plans },
   ];
 }
 
-/** The groups that there will be. Each replica has its present id and its final server. */
+/**
+ * The groups after the change, or the reason why they cannot be placed. Each replica has its
+ * present id and its final server. The ports in the result are not final: see `replicaSteps`.
+ */
 function finalLayout(
   servers: readonly ServerRecord[],
   kept: readonly GroupRecord[],
@@ -131,7 +134,11 @@ function finalLayout(
   return groups.map((record) => ({ ...record, replicas: record.replicas.map(moved) }));
 }
 
-/** Ports are chosen only here, because the replicas that leave keep theirs for a while. */
+/**
+ * The steps from the present groups to `layout`, or the reason why there are none. The ports are
+ * chosen here, against all present groups. `finalLayout` ignores the groups that are removed, so it
+ * may pick a port that one of their replicas uses until the removal is complete.
+ */
 function replicaSteps(
   servers: readonly ServerRecord[],
   present: readonly GroupRecord[],

@@ -35,13 +35,14 @@ export class BucketLock {
   /** False if another owner has it. */
   async acquire(): Promise<boolean> {
     if (!(await this.#claim())) return false;
-    // `confirm` reports a failure that persists.
+    // A failed renewal is ignored here. If the failure persists, the owner's next `confirm` throws.
     this.#timer = setInterval(() => this.confirm().catch(() => {}), renewalMs).unref();
     return true;
   }
 
   /** Renews the lock. Throws if another owner has it now. */
   async confirm(): Promise<void> {
+    // Renewals run one after another, and `release` waits for the last one.
     const claim = this.#renewal.then(() => this.#claim(true));
     this.#renewal = claim.catch(() => {});
     if (await claim) return;
@@ -63,14 +64,19 @@ export class BucketLock {
     await this.#store.remove(this.#key).catch(() => {});
   }
 
+  /**
+   * Writes this owner's object, and returns whether the owner has the lock. `isHeld` is false for a
+   * contender. A contender that wins claims a second time, to mark its object as that of a holder.
+   */
   async #claim(isHeld = false): Promise<boolean> {
     await putJson(this.#store, this.#key, { isHeld, validMs: lockMs + this.#extraMs });
     let rivals = await this.#rivals();
-    // A mere contender sees this owner's object, and withdraws.
+    // A holder ignores contenders, because they see the holder's object and withdraw.
     if (isHeld) rivals = rivals.filter((rival) => rival.isHeld);
     for (const pauseMs of contentionPausesMs) {
       // Of simultaneous contenders, the first in the alphabet waits for the others to withdraw.
-      if (rivals.length === 0 || rivals.some(({ key, isHeld }) => isHeld || key < this.#key)) break;
+      const mustWithdraw = rivals.some((rival) => rival.isHeld || rival.key < this.#key);
+      if (rivals.length === 0 || mustWithdraw) break;
       await sleep(pauseMs);
       rivals = await this.#rivals();
     }
@@ -82,6 +88,7 @@ export class BucketLock {
   async #rivals(): Promise<{ key: string; isHeld: boolean }[]> {
     const objects: StoredObject[] = [];
     for await (const object of this.#store.list(this.#prefix)) objects.push(object);
+    // This owner's object was just written, so its time is the present by the clock of the store.
     const nowMs = objects.find(({ key }) => key === this.#key)?.modifiedMs;
     if (nowMs === undefined) {
       const url = this.#store.urlOf(this.#key);
@@ -89,9 +96,13 @@ export class BucketLock {
     }
     const rivals = [];
     for (const { key, modifiedMs } of objects) {
-      const found = key === this.#key ? undefined : await readJson(this.#store, key);
-      // An expired object stays: removing it could undo a renewal at that moment.
-      if (found === undefined || !(nowMs - modifiedMs < Number(found.validMs))) continue;
+      if (key === this.#key) continue;
+      const found = await readJson(this.#store, key);
+      if (found === undefined) continue;
+      // An object without a valid `validMs` counts as expired. An expired object is not removed,
+      // because its owner may be renewing it at this moment, and would lose the renewal.
+      const isCurrent = nowMs - modifiedMs < Number(found.validMs);
+      if (!isCurrent) continue;
       rivals.push({ key, isHeld: found.isHeld === true });
     }
     return rivals;

@@ -55,7 +55,8 @@ export class DirectoryStore implements ObjectStore {
   }
 
   async folders(prefix: string): Promise<string[]> {
-    return (await this.#entries(prefix)).filter((it) => it.isDirectory()).map(({ name }) => name);
+    const entries = await this.#entries(prefix);
+    return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
   }
 
   async remove(key: string): Promise<void> {
@@ -102,7 +103,9 @@ export class DirectoryStore implements ObjectStore {
 
 async function makeDirectory(path: string): Promise<void> {
   const first = await fs.promises.mkdir(path, { recursive: true, mode: 0o700 });
-  for (let made = path; first !== undefined && made.length >= first.length; made = dirname(made)) {
+  if (first === undefined) return;
+  // `first` is the topmost new directory. Each new one is durable only once its parent is synced.
+  for (let made = path; made.length >= first.length; made = dirname(made)) {
     await syncDirectory(dirname(made));
   }
 }

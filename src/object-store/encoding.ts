@@ -20,7 +20,7 @@ export function decompress(chunks: Chunks): AsyncIterable<Uint8Array> {
 }
 
 function through(chunks: Chunks, transform: Duplex): AsyncIterable<Uint8Array> {
-  // An error destroys `transform`, so its reader gets it.
+  // The callback can ignore an error: `pipeline` destroys `transform` with it, so reading throws.
   return pipeline(Readable.from(chunks, { objectMode: false }), transform, () => {});
 }
 

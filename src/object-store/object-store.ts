@@ -12,9 +12,12 @@ export interface StoredObject {
 export interface PutOptions {
   /** About how large the object can be. It determines the size of the parts. */
   readonly expectedBytes?: number;
-  /** Of the whole object, in hexadecimal. It saves computing it for the request's signature. */
+  /** The object's hash in hexadecimal, if known. Signing the request then need not compute it. */
   readonly sha256?: string;
-  /** Fail with `exists` instead of replacing an object. Atomic only with conditional writes. */
+  /**
+   * Fail with `exists` instead of replacing an object. The check is atomic with the write only if
+   * the provider supports conditional writes.
+   */
   readonly isExclusive?: boolean;
 }
 

@@ -50,7 +50,10 @@ export class S3Connection {
   readonly #attempts: number;
   readonly #secrets = new Set<string>();
   #client: S3Client;
-  /** Without any credentials a command fails at once. A failed renewal is retried. */
+  /**
+   * Whether credentials were ever loaded. If not, they are probably not configured, and a request
+   * fails at once. Afterwards, a failure to renew them is retried.
+   */
   #hadCredentials = false;
 
   static async open(timing: Timing): Promise<S3Connection> {
@@ -80,7 +83,7 @@ export class S3Connection {
         httpAgent: agentOptions,
         httpsAgent: agentOptions,
       },
-      // A new client reads the credentials file again.
+      // Makes a new client read the credentials file again, which is how `send` renews them.
       ignoreCache: true,
     } as const;
     return new S3Connection(config, timing);
@@ -94,7 +97,10 @@ export class S3Connection {
     this.#client = this.#newClient();
   }
 
-  /** `what` continues "Cannot". `byteLength` extends the deadline. */
+  /**
+   * `what` follows "Cannot" in the error message, as in `read "s3://bucket/key"`. `byteLength` is
+   * the size of the transfer, and extends the deadline of each attempt.
+   */
   async send<Result>(
     what: string,
     request: Request<Result>,
@@ -102,7 +108,9 @@ export class S3Connection {
   ): Promise<Result> {
     const { idleMs, backoffMs } = this.#timing;
     const deadlineMs = Math.min(2 * idleMs + byteLength / slowestBytesPerMs, timerMsMax);
-    let [timeouts, renewals, redirects] = [0, 0, 0];
+    let timeouts = 0;
+    let redirects = 0;
+    let hasRenewed = false;
     for (let attempt = 1; ; attempt += 1) {
       const { region } = this.#config;
       try {
@@ -111,26 +119,35 @@ export class S3Connection {
         if (caught instanceof ObjectStoreError) throw caught;
         const error = caught as SdkError;
         const bucketRegion = regionNamedBy(error);
-        if (bucketRegion !== undefined && bucketRegion !== region && redirects++ < redirectsMax) {
+        if (bucketRegion !== undefined && bucketRegion !== region && redirects < redirectsMax) {
+          redirects += 1;
           this.#moveTo(bucketRegion);
+          // A redirect does not count as an attempt.
           attempt -= 1;
           continue;
         }
         let isRetried = this.#hadCredentials && isTemporary(error);
-        if (isTimeout(error)) isRetried &&= ++timeouts < timeoutsMax;
-        // The response to HEAD has no body, and so no error code.
-        const isUnexplained = [400, 403].includes(statusOf(error)!) && !('Code' in error);
-        if ((staleCredentials.test(error.name) || isUnexplained) && renewals++ === 0) {
+        if (isRetried && isTimeout(error)) {
+          timeouts += 1;
+          isRetried = timeouts < timeoutsMax;
+        }
+        if (!hasRenewed && mayHaveStaleCredentials(error)) {
+          hasRenewed = true;
           this.#client = this.#newClient();
           isRetried = true;
         }
         if (!isRetried || attempt >= attempts) throw this.#failure(what, error, attempt);
       }
-      await sleep(Math.min(backoffMs * 2 ** (attempt - 1), backoffMsMax) * (0.5 + Math.random()));
+      const pauseMs = Math.min(backoffMs * 2 ** (attempt - 1), backoffMsMax);
+      const jitter = 0.5 + Math.random();
+      await sleep(pauseMs * jitter);
     }
   }
 
-  /** For all later requests. The SDK would send each of them twice, with its body. */
+  /**
+   * Changes the region for all later requests. If the SDK followed the redirects, it would send
+   * each request, with its body, first to the wrong region and then to the right one.
+   */
   #moveTo(region: string): void {
     if (region === this.#config.region) return;
     this.#config = { ...this.#config, region };
@@ -160,7 +177,7 @@ export class S3Connection {
 
   async #authenticate(client: S3Client): Promise<void> {
     const { secretAccessKey, sessionToken } = await client.config.credentials().catch((error) => {
-      // The message may quote the output of a `credential_process`.
+      // The error's message is left out: it may quote the secrets from a `credential_process`.
       const detail = statusOf(error) === undefined ? error.code : error.name;
       throw new Error(
         `no AWS credentials could be loaded${detail === undefined ? '' : ` (${detail})`}. Set ` +
@@ -187,11 +204,18 @@ export class S3Connection {
 function regionNamedBy(error: SdkError): string | undefined {
   if (![301, 307, 400].includes(statusOf(error) ?? 0)) return undefined;
   const region = error.$response?.headers?.['x-amz-bucket-region'] ?? error.Region;
-  // It becomes part of a host name.
+  // The region becomes part of a host name, so a response must not be able to put anything there.
   return region !== undefined && /^[a-z0-9-]{1,63}$/i.test(region) ? region : undefined;
 }
 
-/** The SDK also gives this name to a connection that was reset. */
+function mayHaveStaleCredentials(error: SdkError): boolean {
+  if (staleCredentials.test(error.name)) return true;
+  // The response to HEAD has no body, and so no error code that would name the cause.
+  const status = statusOf(error);
+  return (status === 400 || status === 403) && !('Code' in error);
+}
+
+/** The code is checked because the SDK also reports a reset connection as a `TimeoutError`. */
 function isTimeout({ name, code }: SdkError): boolean {
   return name === 'TimeoutError' && (code === undefined || code === 'ETIMEDOUT');
 }
@@ -200,7 +224,8 @@ function isTemporary(error: SdkError): boolean {
   const status = statusOf(error);
   if (status === undefined) return !/CERT|SSL|EPROTO|UNABLE_TO_VERIFY/.test(error.code ?? '');
   if (temporary.test(error.name) || error.$metadata?.clockSkewCorrected) return true;
-  // A response can still fail after its status. 501 is "not implemented", and 507 "full".
+  // With a status below 300, the response has failed after its header, for example by breaking off.
+  // 501 (not implemented) and 507 (storage full) would only be repeated.
   return status < 300 || status === 429 || (status >= 500 && status !== 501 && status !== 507);
 }
 

@@ -1,5 +1,6 @@
 // A bucket of an S3-compatible service.
 
+import assert from 'node:assert/strict';
 import { createHash, randomUUID } from 'node:crypto';
 import type { ListObjectsV2Request, PutObjectCommand } from '@aws-sdk/client-s3';
 import { loadS3 } from './libraries.js';
@@ -15,8 +16,8 @@ import { type Request, S3Connection, statusOf, type Timing } from './s3-connecti
 
 const partBytesMin = 8 * 1024 * 1024;
 /**
- * S3 allows 10,000, but Scaleway only 1,000. The rest is for an object that is larger than
- * expected.
+ * The most parts for an object of the expected size. S3 allows 10,000, but Scaleway only 1,000. The
+ * remaining 100 are for an object that is larger than expected.
  */
 const partsPlanned = 900;
 const bytesInFlight = 4 * partBytesMin;
@@ -25,7 +26,7 @@ const writerField = 'holt-writer';
 
 interface ByteRange {
   readonly chunks: readonly Uint8Array[];
-  /** Of the whole object. */
+  /** The size of the whole object. */
   readonly totalBytes: number;
 }
 
@@ -67,7 +68,8 @@ class S3Store implements ObjectStore {
     const partBytes = Math.max(partBytesMin, Math.ceil(expectedBytes / partsPlanned));
     const parts = partsOf(chunks, partBytes);
     try {
-      const first = (await parts.next()).value!;
+      const { value: first } = await parts.next();
+      assert(first !== undefined, 'Even an empty object has one part');
       if (first.length === partBytes) return await this.#putParts(write, first, parts);
       const input = { ...this.#newObject(write), ...bodyOf(first) };
       await this.#publish(write, first.length, (client, options, condition) => {
@@ -95,9 +97,10 @@ class S3Store implements ObjectStore {
   async *list(prefix: string, after?: string): AsyncIterable<StoredObject> {
     for await (const { Contents = [] } of this.#pages(prefix, { StartAfter: after })) {
       for (const { Key, Size = 0, LastModified } of Contents) {
-        // Consoles create such objects to represent folders.
-        if (Key!.endsWith('/')) continue;
-        yield { key: Key!, byteLength: Size, modifiedMs: Number(LastModified) };
+        assert(Key !== undefined, 'A listed object has a key');
+        // The web consoles of providers create such objects to represent folders.
+        if (Key.endsWith('/')) continue;
+        yield { key: Key, byteLength: Size, modifiedMs: Number(LastModified) };
       }
     }
   }
@@ -106,7 +109,8 @@ class S3Store implements ObjectStore {
     const names: string[] = [];
     for await (const { CommonPrefixes = [] } of this.#pages(prefix, { Delimiter: '/' })) {
       for (const { Prefix } of CommonPrefixes) {
-        names.push(Prefix!.slice(prefix.length).replace(/\/$/, ''));
+        assert(Prefix !== undefined, 'A listed folder has a prefix');
+        names.push(Prefix.slice(prefix.length).replace(/\/$/, ''));
       }
     }
     return names;
@@ -114,7 +118,8 @@ class S3Store implements ObjectStore {
 
   async *#pages(prefix: string, limits: Pick<ListObjectsV2Request, 'Delimiter' | 'StartAfter'>) {
     const what = this.#what('list', prefix);
-    for (let token: string | undefined; ;) {
+    let token: string | undefined;
+    for (;;) {
       const input = { Bucket: this.#bucket, Prefix: prefix, ...limits, ContinuationToken: token };
       const page = await this.#connection.send(what, (client, options) =>
         client.send(new this.#sdk.ListObjectsV2Command(input), options),
@@ -173,7 +178,8 @@ class S3Store implements ObjectStore {
     }
     let count = 0;
     const send = async (part: Buffer) => {
-      const input = { ...upload, PartNumber: ++count, ...bodyOf(part) };
+      count += 1;
+      const input = { ...upload, PartNumber: count, ...bodyOf(part) };
       const { ETag } = await this.#connection.send(
         what,
         (client, options) => client.send(new this.#sdk.UploadPartCommand(input), options),
@@ -209,7 +215,7 @@ class S3Store implements ObjectStore {
         const head = new this.#sdk.HeadObjectCommand(this.#object(write.key));
         const found = await unless([404], client.send(head, options));
         if (found?.Metadata?.[writerField] === write.writer) return true;
-        // Some providers ignore the condition.
+        // Some providers ignore If-None-Match, so an exclusive write checks for the object itself.
         if (found !== undefined && write.isExclusive) throw exists();
         return false;
       };
@@ -218,9 +224,14 @@ class S3Store implements ObjectStore {
       try {
         await request(client, options, write.isExclusive ? { IfNoneMatch: '*' } : {});
       } catch (error) {
-        if (isNotImplemented(error) && write.isExclusive) await request(client, options, {});
-        else if (statusOf(error) !== 412) throw error;
-        else if (!(await isDone())) throw exists();
+        if (isNotImplemented(error) && write.isExclusive) {
+          // The provider has no conditional writes, so the check above has to be enough.
+          await request(client, options, {});
+          return;
+        }
+        if (statusOf(error) !== 412) throw error;
+        // The object exists, but it may be from an earlier attempt of this very write.
+        if (!(await isDone())) throw exists();
       }
     };
     return this.#connection.send(what, attempt, { byteLength });
@@ -241,7 +252,7 @@ class S3Store implements ObjectStore {
     const input = { ...this.#object(key), Range: `bytes=${offset}-${offset + partBytesMin - 1}` };
     const attempt: Request<ByteRange> = async (client, options) => {
       const command = new this.#sdk.GetObjectCommand(input);
-      // No range fits an empty object.
+      // An empty object is answered with 416 (range not satisfiable).
       const response = await unless([416], client.send(command, options));
       const chunks: Uint8Array[] = [];
       let byteLength = 0;
@@ -251,7 +262,9 @@ class S3Store implements ObjectStore {
         if (byteLength <= partBytesMin) continue;
         throw new ObjectStoreError('failed', `Cannot ${what}: the service ignores byte ranges`);
       }
-      return { chunks, totalBytes: Number(response?.ContentRange?.split('/')[1] ?? byteLength) };
+      // Content-Range has the form `bytes FIRST-LAST/TOTAL`.
+      const total = response?.ContentRange?.split('/')[1];
+      return { chunks, totalBytes: Number(total ?? byteLength) };
     };
     return this.#connection.send(what, attempt, { byteLength: partBytesMin });
   }
@@ -279,7 +292,7 @@ function addHeader(command: PutObjectCommand, name: string, value: string): void
   );
 }
 
-/** Alibaba OSS says so with the status 400. */
+/** The name is checked too, because Alibaba OSS sends `NotImplemented` with the status 400. */
 function isNotImplemented(error: unknown): boolean {
   return statusOf(error) === 501 || (error as Error).name === 'NotImplemented';
 }
@@ -296,7 +309,8 @@ async function unless<Result>(
   try {
     return await response;
   } catch (error) {
-    if (statuses.includes(statusOf(error)!)) return undefined;
+    const status = statusOf(error);
+    if (status !== undefined && statuses.includes(status)) return undefined;
     throw error;
   }
 }

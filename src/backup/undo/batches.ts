@@ -9,7 +9,8 @@ export function* batchesOf<Item>(
   let bytes = 0;
   for (const item of items) {
     bytes += bytesOf(item);
-    if (batch.push(item) < batchKeys && bytes < batchBytes) continue;
+    batch.push(item);
+    if (batch.length < batchKeys && bytes < batchBytes) continue;
     yield batch.splice(0);
     bytes = 0;
   }

@@ -30,22 +30,45 @@ export async function compareKeys(
   scope: Scope,
   pastMs: number,
 ): Promise<void> {
+  const streamsOf = cachedFeedStreams(context.holt);
+  await planPuts(context, scope, pastMs, streamsOf);
+  // Deletions come last. After a RENAME or SWAPDB, the new keys are the cluster's only copy of the
+  // data until the old keys are restored.
+  if (scope.deletes) await planDeletions(context, scope, streamsOf);
+}
+
+/**
+ * Returns the streams of the change feeds in `db`, which must be the selected database. They
+ * receive the events of the undo's own writes, so they are neither replaced nor deleted.
+ */
+type StreamsOf = (db: number) => Promise<Buffer[]>;
+
+function cachedFeedStreams(holt: Endpoint): StreamsOf {
+  const streamsByDatabase: Buffer[][] = [];
+  return async (db) => {
+    streamsByDatabase[db] ??= await feedStreams(holt);
+    return streamsByDatabase[db];
+  };
+}
+
+/** Plans the keys of the past that are missing now, and with --replace those that differ. */
+async function planPuts(
+  context: KeyContext,
+  scope: Scope,
+  pastMs: number,
+  streamsOf: StreamsOf,
+): Promise<void> {
   const { holt, snapshots, plan, report, progress } = context;
   const counts = scope.databases.flatMap((db) => snapshots.map((each) => each.count(db)));
-  progress.begin(
-    'comparing',
-    counts.reduce((sum, count) => sum + count, 0),
-    'keys',
-  );
-  // The stream of a feed reports the undo, so it is neither replaced nor deleted.
-  const streamsByDatabase: Buffer[][] = [];
-  const streamsOf = async (db: number) => (streamsByDatabase[db] ??= await feedStreams(holt));
+  const total = counts.reduce((sum, count) => sum + count, 0);
+  progress.begin('comparing', total, 'keys');
   for (const db of scope.databases) {
     for (const [snapshot, past] of snapshots.entries()) {
       for (const keys of batchesOf(past.keys(db), ({ name }) => name.length)) {
         const nowMs = await enterDatabase(holt, db);
         const unexpired: SnapshotKey[] = [];
         for (const key of keys) {
+          // A snapshot may have keys that had expired by its time. They did not exist then.
           if (key.endMs <= pastMs || !scope.hasKey(key.name)) continue;
           if (scope.deletes) plan.visit(db, key.name);
           if (key.endMs > nowMs) unexpired.push(key);
@@ -54,33 +77,40 @@ export async function compareKeys(
         const streams = await streamsOf(db);
         const isStream = ({ name }: SnapshotKey) => isAmong(name, streams);
         const others = unexpired.filter((key) => !isStream(key));
-        const puts = [
-          ...(await (scope.replaces
-            ? findDifferent(context, db, others, past, nowMs)
-            : findMissing(context, db, others, 'kept'))),
-          ...(await findMissing(context, db, unexpired.filter(isStream), 'feed')),
-        ];
-        plan.add({ db, snapshot, puts });
+        const otherPuts = scope.replaces
+          ? await findDifferent(context, db, others, past, nowMs)
+          : await findMissing(context, db, others, 'kept');
+        const streamPuts = await findMissing(context, db, unexpired.filter(isStream), 'feed');
+        plan.add({ db, snapshot, puts: [...otherPuts, ...streamPuts] });
         progress.add(keys.length);
       }
     }
   }
-  if (!scope.deletes) return;
-  // Deletions come last: after a RENAME or SWAPDB, the new keys are the only copy in the cluster.
+}
+
+/** Plans the deletion of the present keys that `planPuts` has not visited. */
+async function planDeletions(
+  context: KeyContext,
+  scope: Scope,
+  streamsOf: StreamsOf,
+): Promise<void> {
+  const { holt, plan, progress } = context;
   progress.begin('looking for new keys', 0, 'keys');
   for (const db of scope.databases) {
     await enterDatabase(holt, db);
     for await (const names of holt.scan()) {
       const streams = names.length > 0 ? await streamsOf(db) : [];
-      const added = names.filter(
-        (name) => scope.hasKey(name) && !isAmong(name, streams) && plan.visit(db, name),
-      );
-      plan.add({ db, deletions: await deletionsOf(context, db, added) });
+      const candidates = names.filter((name) => scope.hasKey(name) && !isAmong(name, streams));
+      // `visit` records the name, so a key that SCAN returns twice is planned only once.
+      const added = candidates.filter((name) => plan.visit(db, name));
+      const deletions = await deletionsOf(context, db, added);
+      plan.add({ db, deletions });
       progress.add(names.length);
     }
   }
 }
 
+/** `ifPresent`: the outcome to report for a key that exists. */
 async function findMissing(
   { holt, report }: KeyContext,
   db: number,
@@ -90,8 +120,9 @@ async function findMissing(
   const counts = await holt.callAll(keys.map(({ name }) => ['EXISTS', name]));
   const puts: Put[] = [];
   for (const [at, key] of keys.entries()) {
-    report.add(counts[at] === 0 ? 'restore' : ifPresent, { kind: 'key', db, name: key.name });
-    if (counts[at] === 0) puts.push(putOf(key));
+    const isMissing = counts[at] === 0;
+    report.add(isMissing ? 'restore' : ifPresent, { kind: 'key', db, name: key.name });
+    if (isMissing) puts.push(putOf(key));
   }
   return puts;
 }

@@ -4,6 +4,7 @@
 // does not abort the others. The DUMP of a large value would exceed a script's budget and delay all
 // replicas, so that is checked under WATCH instead.
 
+import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import {
@@ -31,6 +32,7 @@ const scriptedBytesMax = 1024 * 1024;
 const triesMax = 10;
 const retryMs = 250;
 
+/** ARGV: the expected checksum, the expected expiry time, and then the command to run. */
 const script = `local dump = redis.call('DUMP', KEYS[1])
 if not dump or dump:sub(-${checksumBytes}) ~= ARGV[1] then return end
 if math.min(redis.call('PEXPIRETIME', KEYS[1]), ${expiresMsMax}) ~= 0 + ARGV[2] then return end
@@ -40,12 +42,13 @@ export function fitsScript({ byteLength }: Fingerprint): boolean {
   return byteLength <= scriptedBytesMax;
 }
 
-/** Its reply is that of the command, or null if the key has changed. */
+/** Wraps `command` in a script, which returns the command's reply, or null if the key changed. */
 export function ifUnchanged({ name, seen }: Condition, command: Words): Words {
   const expected = [Buffer.from(seen.checksum, 'hex'), String(seen.expiresMs)];
   return ['EVAL', script, '1', name, ...expected, ...command];
 }
 
+/** Whether the server rolled the command or script back, because it exceeded its budget. */
 export function isOverBudget(result: Result): boolean {
   return isError(result) && result.message.includes('It was undone');
 }
@@ -57,7 +60,9 @@ export async function transactIfUnchanged(
   commands: readonly Words[],
 ): Promise<Result> {
   await holt.call('WATCH', key.name);
-  const [, present] = (await readPresent(holt, [key]).next()).value!;
+  const read = await readPresent(holt, [key]).next();
+  assert(!read.done, '`readPresent` yields each key');
+  const [, present] = read.value;
   const isReadable = present !== undefined && !(present instanceof Error);
   if (isReadable && isDeepStrictEqual(fingerprintOf(present), key.seen)) {
     return holt.transact(commands);

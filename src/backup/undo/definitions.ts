@@ -1,6 +1,7 @@
 // Compares and writes what a cluster has besides keys: function libraries, indexes, aliases,
 // synonyms and dictionaries. Names and values are latin1.
 
+import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
 import {
   argumentsOfDefinition,
@@ -32,8 +33,9 @@ export interface Definition {
 
 export interface Change {
   readonly action: Action;
-  /** The one of the past, or the one to delete. */
+  /** The past definition to write, or the present one to delete. */
   readonly definition: Definition;
+  /** The definition that the cluster had at the comparison, if any. */
   readonly seen: Definition | undefined;
 }
 
@@ -70,9 +72,10 @@ export async function compareDefinitions(
   for (const [id, definition] of past) {
     const seen = present.get(id);
     if (!isInScope(definition, scope) || isDeepStrictEqual(seen, definition)) continue;
-    if (seen === undefined || deleted.some((index) => isAliasOf(seen, index))) {
-      changes.push({ action: 'restore', definition, seen });
-    } else if (scope.replaces) changes.push({ action: 'replace', definition, seen });
+    // Deleting an index deletes its aliases, so an alias that now points to it has to be restored.
+    const willBeMissing = seen === undefined || deleted.some((index) => isAliasOf(seen, index));
+    if (willBeMissing) changes.push({ action: 'restore', definition, seen });
+    else if (scope.replaces) changes.push({ action: 'replace', definition, seen });
     else report.add('kept', subjectOf(definition));
   }
   for (const { action, definition } of changes) report.add(action, subjectOf(definition));
@@ -95,14 +98,17 @@ export async function writeDefinitions(
   for (const change of changes) {
     if (!isDeepStrictEqual(before.get(idOf(change.definition)), change.seen)) continue;
     await holt.call('SELECT', String(change.definition.db));
-    refusals.set(change, await writers[change.definition.kind](holt, change, report));
+    const write = writers[change.definition.kind];
+    refusals.set(change, await write(holt, change, report));
   }
-  // A command that was repeated after an uncertain reply may be refused although it has worked.
+  // The outcome is read back instead of taken from the replies. A command that was repeated after
+  // an uncertain reply may be refused because its first attempt has succeeded.
   const after = await readDefinitions(holt, scope, selected);
   for (const change of changes) {
     const { action, definition } = change;
     const wanted = action === 'delete' ? undefined : definition;
-    const [subject, refusal] = [subjectOf(definition), refusals.get(change)];
+    const subject = subjectOf(definition);
+    const refusal = refusals.get(change);
     if (isDeepStrictEqual(after.get(idOf(definition)), wanted)) report.add(action, subject);
     else report.add(refusal === undefined ? 'changed' : 'failed', subject, refusal);
   }
@@ -118,14 +124,17 @@ const writers: Readonly<Record<Definition['kind'], Writer>> = {
       replace: ['LOAD', 'REPLACE', ...value],
       delete: ['DELETE', name],
     }[action];
-    // A transaction changes all groups or none.
-    return refusalOf(await withRetries(() => holt.transact([['FUNCTION', ...words.map(bytesOf)]])));
+    const command = ['FUNCTION', ...words.map(bytesOf)];
+    // In a transaction, the command changes the library in all groups or in none.
+    const result = await withRetries(() => holt.transact([command]));
+    return refusalOf(result);
   },
   async index(holt, { action, definition: { db, name, value } }, report) {
     const args = withWordRules(value);
     if (action === 'delete') return repairIndex(holt, { db, name, kind: 'extra' });
     if (action === 'restore') return repairIndex(holt, { db, name, args, kind: 'missing' });
-    // Dropping an index drops its aliases and synonyms.
+    // Replacing an index drops it, and its aliases and synonyms with it. They are read first, and
+    // added again afterwards.
     const synonyms = await readSynonyms(holt, { db, name });
     const [, ...aliases] = await readIndex(holt, db, name);
     const refusal = await repairIndex(holt, { db, name, args, kind: 'different value' });
@@ -148,11 +157,16 @@ const writers: Readonly<Record<Definition['kind'], Writer>> = {
       replace: ['FT.ALIASUPDATE', name, ...value],
       delete: ['FT.ALIASDEL', name],
     }[action];
-    return refusalOf((await holt.attempt([words.map(bytesOf)]))[0]!);
+    const [result] = await holt.attempt([words.map(bytesOf)]);
+    assert(result !== undefined, 'Each command has a result');
+    return refusalOf(result);
   },
 };
 
-/** Of synonyms and dictionaries, it reads only the selected ones. */
+/**
+ * Reads all indexes, aliases and libraries in `scope`, but only those synonym lists and
+ * dictionaries that are in `selected`.
+ */
 async function readDefinitions(
   holt: Endpoint,
   scope: Pick<Scope, 'databases' | 'hasLibraries'>,
@@ -168,8 +182,10 @@ async function readDefinitions(
       const value = await readDictionary(holt, each);
       if (value.length > 0) all.push({ ...each, value });
     } else if (each.kind === 'synonym list' && indexes.has(idOf({ ...each, kind: 'index' }))) {
-      // Synonyms cannot be removed, so a list is either complete or to be restored.
-      if (without(each.value, await readSynonyms(holt, each)).length === 0) all.push(each);
+      // Synonyms cannot be removed, so additional ones are ignored. A list that has all selected
+      // synonyms counts as unchanged, and any other list as missing.
+      const missing = without(each.value, await readSynonyms(holt, each));
+      if (missing.length === 0) all.push(each);
     }
   }
   if (!scope.hasLibraries) return byId(all);
@@ -200,13 +216,23 @@ function withAliases(
 }
 
 /** A pattern that matches an index also selects its aliases. */
-function isInScope({ kind, db, name, value }: Definition, scope: Scope): boolean {
+function isInScope(definition: Definition, scope: Scope): boolean {
+  const { kind, db, name } = definition;
   if (kind === 'library' ? !scope.hasLibraries : !scope.databases.includes(db)) return false;
-  return scope.matches(bytesOf(name)) || (kind === 'alias' && scope.matches(bytesOf(value[0]!)));
+  if (scope.matches(bytesOf(name))) return true;
+  return kind === 'alias' && scope.matches(bytesOf(indexNameOf(definition)));
 }
 
-function isAliasOf({ kind, db, value }: Definition, index: Definition): boolean {
-  return kind === 'alias' && idOf(index) === idOf({ kind: 'index', db, name: value[0]! });
+function isAliasOf(definition: Definition, index: Definition): boolean {
+  const { kind, db } = definition;
+  if (kind !== 'alias') return false;
+  return idOf(index) === idOf({ kind: 'index', db, name: indexNameOf(definition) });
+}
+
+function indexNameOf(alias: Definition): string {
+  const [name] = alias.value;
+  assert(name !== undefined, 'The value of an alias is the name of its index');
+  return name;
 }
 
 function byId(definitions: readonly Definition[]): Definitions {

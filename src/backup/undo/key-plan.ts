@@ -5,9 +5,9 @@ import type { Fingerprint } from './present-keys.js';
 
 /** Restores a key of the past, or with `seen` replaces it. */
 export interface Put {
-  /** Of its row in the snapshot. */
+  /** The id of the key's row in the snapshot. */
   readonly id: number;
-  /** As in `SnapshotKey`, but left out for infinity. */
+  /** As in `SnapshotKey`, but left out for infinity, which JSON cannot represent. */
   readonly endMs?: number | undefined;
   readonly seen?: Fingerprint | undefined;
 }
@@ -30,7 +30,7 @@ export class KeyPlan {
 
   constructor(path: string) {
     this.#database = Database.open(path);
-    // Nothing reads the file later, so it needs no commit.
+    // Only this connection ever reads the file, so the transaction is never committed.
     this.#database.execute(`
       PRAGMA journal_mode = MEMORY;
       BEGIN;
@@ -47,7 +47,10 @@ export class KeyPlan {
     this.keyCount += length;
   }
 
-  /** Returns false if the key was visited before. A snapshot has no index of names. */
+  /**
+   * Records the name, and returns false if it was recorded before. A snapshot has no index of
+   * names, so this is how --delete finds out whether a present key existed in the past.
+   */
   visit(db: number, name: Buffer): boolean {
     return this.#addName.run(db, name).changes > 0;
   }

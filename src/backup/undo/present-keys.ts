@@ -1,5 +1,6 @@
 // Reads keys of the running cluster, and compares them with those of the past.
 
+import assert from 'node:assert/strict';
 import { PayloadComparer, type SnapshotValue } from '../../../sqlite-sm/internal.js';
 import { AdminReplyError } from '../../cluster/index.js';
 import { type Endpoint, isError } from '../../migration/import/endpoint.js';
@@ -22,7 +23,7 @@ export interface Fingerprint {
   readonly expiresMs: number;
 }
 
-/** Neither JavaScript nor Lua has exact numbers beyond it. */
+/** Expiry times are capped for comparison: neither JavaScript nor Lua has exact larger numbers. */
 export const expiresMsMax = Number.MAX_SAFE_INTEGER;
 export const checksumBytes = 8;
 /** A server closes a connection that has 256 MiB of unread replies. */
@@ -31,7 +32,10 @@ const comparedMebibytesMax = 200;
 const tooLarge = new AdminReplyError(`ERR it has over ${comparedMebibytesMax} MiB`);
 const payloads = new PayloadComparer(Math.random);
 
-/** In the selected database, and in any order. Throws the errors that are not about one key. */
+/**
+ * Reads keys of the selected database, and yields them in any order. An `ERR` reply concerns one
+ * key, and is yielded in place of its value. Other error replies are thrown.
+ */
 export async function* readPresent<Key extends { readonly name: Buffer }>(
   holt: Endpoint,
   keys: readonly Key[],
@@ -50,11 +54,16 @@ export async function* readPresent<Key extends { readonly name: Buffer }>(
       ...batch.map(({ key }) => ['PEXPIRETIME', key.name]),
     ]);
     for (const [at, { key }] of batch.entries()) {
-      const both = [results[at]!, results[batch.length + at]!];
-      const [payload, ms] = both as [Buffer | null, number];
-      const error = both.find(isError);
-      if (error !== undefined && error.code !== 'ERR') throw error;
-      if (error !== undefined || payload === null || ms === -2) yield [key, error];
+      const replies = [results[at]!, results[batch.length + at]!];
+      const error = replies.find(isError);
+      if (error !== undefined) {
+        if (error.code !== 'ERR') throw error;
+        yield [key, error];
+        continue;
+      }
+      const [payload, ms] = replies as [Buffer | null, number];
+      // The key may have been deleted since MEMORY USAGE. PEXPIRETIME then replies -2.
+      if (payload === null || ms === -2) yield [key, undefined];
       else yield [key, { payload, expiresMs: Math.min(ms, expiresMsMax) }];
     }
   }
@@ -67,7 +76,8 @@ export function fingerprintOf({ payload, expiresMs }: PresentValue): Fingerprint
 
 export function isSameValue(past: SnapshotValue, present: Present, nowMs: number): boolean {
   if (present === undefined || present instanceof Error) return false;
-  if (Math.min(Number(past.expiresMs ?? -1), expiresMsMax) !== present.expiresMs) return false;
+  const pastExpiresMs = Math.min(Number(past.expiresMs ?? -1), expiresMsMax);
+  if (pastExpiresMs !== present.expiresMs) return false;
   const payload = past.dump();
   if (payload === undefined) return false;
   return payload.equals(present.payload) || payloads.areEqual(payload, present.payload, nowMs);
@@ -77,5 +87,6 @@ export function isSameValue(past: SnapshotValue, present: Present, nowMs: number
 export async function enterDatabase(holt: Endpoint, db: number): Promise<number> {
   const [, time] = await holt.callAll([['SELECT', String(db)], ['TIME']]);
   const [seconds, microseconds] = (time as Buffer[]).map(Number);
-  return seconds! * 1000 + Math.floor(microseconds! / 1000);
+  assert(seconds !== undefined && microseconds !== undefined, 'TIME replies with two numbers');
+  return seconds * 1000 + Math.floor(microseconds / 1000);
 }

@@ -7,7 +7,8 @@ export type Action = 'restore' | 'replace' | 'delete';
 
 /**
  * - `kept`: it exists, and --replace is not given.
- * - `feed`: it is the stream of a change feed, which reports the undo and so is never replaced.
+ * - `feed`: it is the stream of a change feed. That receives the events of the undo's own writes,
+ *   and so is never replaced.
  * - `changed`: a client has written it since the comparison.
  */
 export type Outcome = Action | 'kept' | 'feed' | 'expired' | 'changed' | 'failed';
@@ -27,6 +28,7 @@ const plurals = {
   library: 'libraries',
 };
 
+/** In the order of the output. `%` stands for the amounts, such as "3 keys, 1 index". */
 type Sentences = Readonly<Partial<Record<Outcome, string>>>;
 
 const ofPlan: Sentences = {
@@ -61,7 +63,8 @@ export class Report {
   add(outcome: Outcome, { kind, db, name }: Subject, reason?: string): void {
     const counts = this.#counts.get(outcome) ?? new Map<Subject['kind'], number>();
     const count = 1 + (counts.get(kind) ?? 0);
-    this.#counts.set(outcome, counts.set(kind, count));
+    counts.set(kind, count);
+    this.#counts.set(outcome, counts);
     if (count > examplesMax) return;
     const what = kind === 'library' ? `"${name}"` : keyText({ db, name });
     const why = reason === undefined ? '' : `: ${reason.replace(/^ERR /, '')}`;
@@ -86,21 +89,21 @@ export class Report {
   }
 
   #lines(sentences: Sentences, withExamples: readonly Outcome[]): string[] {
-    return (Object.entries(sentences) as [Outcome, string][]).flatMap(([outcome, sentence]) => {
+    const lines: string[] = [];
+    for (const [outcome, sentence] of Object.entries(sentences) as [Outcome, string][]) {
       const counts = this.#counts.get(outcome);
-      if (counts === undefined) return [];
-      const amounts = (Object.keys(plurals) as Subject['kind'][])
-        .filter((kind) => counts.has(kind))
-        .map((kind) => counted(counts.get(kind)!, kind, plurals[kind]));
-      const line = sentence.replace('%', amounts.join(', '));
-      if (!withExamples.includes(outcome)) return [line];
+      if (counts === undefined) continue;
+      const amounts = (Object.keys(plurals) as Subject['kind'][]).flatMap((kind) => {
+        const count = counts.get(kind);
+        return count === undefined ? [] : [counted(count, kind, plurals[kind])];
+      });
+      lines.push(sentence.replace('%', amounts.join(', ')));
+      if (!withExamples.includes(outcome)) continue;
       const examples = this.#examples.filter((each) => each.outcome === outcome);
+      for (const { text } of examples) lines.push(`  ${text}`);
       const more = this.count(outcome) - examples.length;
-      const texts = [
-        ...examples.map(({ text }) => text),
-        ...(more > 0 ? [`and ${more} more`] : []),
-      ];
-      return [line, ...texts.map((text) => `  ${text}`)];
-    });
+      if (more > 0) lines.push(`  and ${more} more`);
+    }
+    return lines;
   }
 }

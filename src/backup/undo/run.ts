@@ -22,7 +22,11 @@ import { Scope } from './scope.js';
 import { Undo } from './undo.js';
 
 const answerMs = 300_000;
-/** Even an idle archive is newer. One that has stopped must not revert days of writes. */
+/**
+ * How much earlier than --until the past state may be. A working archive is more recent than this,
+ * even if the cluster is idle. If an archive stopped days ago, `--until 10m` must fail instead of
+ * reverting days of writes.
+ */
 const stepBackMsMax = 300_000;
 
 /** Throws `DirectoryError` or `RaftError`. If anything is left out, the exit code is 1. */
@@ -49,7 +53,8 @@ export async function runUndo(given: UndoArguments): Promise<void> {
     undo = new Undo(past, scope, scratch.path, progress);
     if (await compareAndAsk(args, undo, past, progress)) {
       const saved = from.length > 0 ? undefined : onDisk(parent, () => savePast(past, parent));
-      await write(args, undo, { saved, again: againText(args, past, saved) }, progress);
+      const again = againText(args, past, saved);
+      await write(args, undo, { saved, again }, progress);
     }
     if (undo.hasLeftOut || past.lacksKeys) process.exitCode = 1;
   } catch (cause) {
@@ -151,7 +156,8 @@ function withHolt(
   args: Connected<UndoArguments>,
   use: (holt: Endpoint) => Promise<void>,
 ): Promise<void> {
-  // `withReplica` would take an error of a local file for one of the connection.
+  // `withReplica` reports any other error as "no answer from" the server, which would be wrong for
+  // an error of a local file.
   const onError = (cause: Error): never => {
     if (cause instanceof AdminReplyError || cause instanceof DirectoryError) throw cause;
     throw new DirectoryError(cause.message, { cause });
@@ -163,10 +169,14 @@ function withHolt(
   );
 }
 
-/** No error: a restored cluster has another id than the backups of its predecessor. */
+/**
+ * Another cluster's id is only a warning, because it can be legitimate: a restored cluster has a
+ * new id, and the backups from before the restore have the old one.
+ */
 async function warnIfForeign(holt: Endpoint, clusterId: string): Promise<void> {
   const [status] = await holt.attempt([['HOLT', 'CLUSTER', 'STATUS']], 0);
   if (!Buffer.isBuffer(status)) return;
-  if ((JSON.parse(String(status)) as ClusterStatus).clusterId === clusterId) return;
+  const present = JSON.parse(String(status)) as ClusterStatus;
+  if (present.clusterId === clusterId) return;
   process.stderr.write(`warning: --from has the data of another cluster than ${holt.name}\n`);
 }

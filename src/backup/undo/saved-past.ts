@@ -1,6 +1,7 @@
 // Keeps the past state until an undo has succeeded. The undo's own writes may push that state out
 // of the servers' history, so after an interruption this can be the only copy.
 
+import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { type SlotRange, snapshotPath } from '../../../sqlite-sm/internal.js';
@@ -15,18 +16,22 @@ interface Manifest {
   readonly format: number;
   readonly clusterId: string;
   readonly reachedMs: number;
-  /** Of each snapshot. Its position is the name of its directory. */
+  /** The slots of each snapshot. The snapshot at position N is in the subdirectory `N`. */
   readonly slots: readonly (readonly SlotRange[])[];
 }
 
 const format = 1;
 const manifestName = 'undo.json';
 
-/** Moves the snapshots, which may be open, to a new directory on their file system. */
+/**
+ * Moves the snapshots to a new directory in `parent`, and returns its path. They are renamed, so
+ * they may be open, and `parent` must be on their file system.
+ */
 export function savePast({ clusterId, reachedMs, groups }: SavedPast, parent: string): string {
+  assert(machineFiles.makeDurable !== undefined, 'Files on a real disk can be synced');
   const directory = fs.mkdtempSync(join(parent, 'holt-undo-'));
   for (const [position, { files }] of groups.entries()) {
-    machineFiles.makeDurable!(snapshotPath(files));
+    machineFiles.makeDurable(snapshotPath(files));
     fs.renameSync(files, join(directory, String(position)));
   }
   const slots = groups.map(({ at }) => at.slots);

@@ -22,8 +22,9 @@ export function needsStaging({ size, isDumpExact }: SnapshotValue): boolean {
 }
 
 /**
- * Null: the key is not as `seen`, or without that, it exists. Pieces are not idempotent, so after
- * an uncertain one the caller starts over.
+ * Returns null if the condition fails: the key no longer matches `seen`, or it exists although
+ * `seen` is undefined. A piece such as an APPEND must not run twice, so after an uncertain reply
+ * the caller starts over with the whole value.
  */
 export async function writeStaged(
   holt: Endpoint,
@@ -36,9 +37,8 @@ export async function writeStaged(
     if (isError(result)) throw result;
   };
   try {
-    if (await buildValue(holt, temporary, value.rebuild(), send)) {
-      return await publish(holt, temporary, value, seen);
-    }
+    const isComplete = await buildValue(holt, temporary, value.rebuild(), send);
+    if (isComplete) return await publish(holt, temporary, value, seen);
     return new AdminReplyError('ERR its temporary key was evicted or deleted. Try again');
   } catch (error) {
     if (error instanceof AdminReplyError) return error;
@@ -48,6 +48,7 @@ export async function writeStaged(
   }
 }
 
+/** Gives the temporary key the expiry time and the name of the value. Returns as `writeStaged`. */
 async function publish(
   holt: Endpoint,
   temporary: Buffer,
@@ -57,10 +58,12 @@ async function publish(
   const commandsWith = (rename: Words): Words[] => [
     expiresMs === undefined ? ['PERSIST', temporary] : ['PEXPIREAT', temporary, expiresMs],
     rename,
+    // If RENAMENX does nothing, the temporary key must not stay: it may now have no expiry time.
     ['UNLINK', temporary],
   ];
   const result = await (seen === undefined
     ? holt.transact(commandsWith(['RENAMENX', temporary, name]))
     : transactIfUnchanged(holt, { name, seen }, commandsWith(['RENAME', temporary, name])));
-  return Array.isArray(result) && result[1] === 0 ? null : result;
+  const isNameTaken = Array.isArray(result) && result[1] === 0;
+  return isNameTaken ? null : result;
 }

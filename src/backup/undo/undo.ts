@@ -28,7 +28,10 @@ export interface Past {
   readonly reachedMs: number;
 }
 
-/** Its endpoints must not reconnect by themselves, because that would end a WATCH unnoticed. */
+/**
+ * The endpoints that are passed to it must not reconnect by themselves. A new connection has no
+ * WATCH, so the next transaction would overwrite a key that a client has changed.
+ */
 export class Undo {
   readonly planned = new Report();
   readonly written = new Report();
@@ -62,7 +65,7 @@ export class Undo {
     await compareKeys({ ...this.#keys, holt, report: this.planned }, this.#scope, this.#pastMs);
   }
 
-  /** Indexes come after the keys, so that a restored one never answers with a part of them. */
+  /** Indexes come after the keys. Otherwise a search would find only the keys restored so far. */
   async write(holt: Endpoint): Promise<void> {
     await writeKeys({ ...this.#keys, holt, report: this.written }, this.planned);
     await writeDefinitions(holt, this.#changes, this.written);

@@ -1,5 +1,6 @@
 // Writes the keys of a plan. Every write is conditional, so it can be repeated after a failover.
 
+import assert from 'node:assert/strict';
 import type { SnapshotKeys, SnapshotValue } from '../../../sqlite-sm/internal.js';
 import type { AdminReplyError } from '../../cluster/index.js';
 import {
@@ -27,26 +28,37 @@ interface Write extends Subject {
   readonly value: SnapshotValue | undefined;
   /** Undefined: the key was missing. */
   readonly seen: Fingerprint | undefined;
+  /** When the past value expires. Undefined: never, or the key is deleted. */
   readonly endMs: number | undefined;
 }
 
-/** A key that expires while it is looked up does not count as missing. */
+/**
+ * `isAllRestored` does not check keys that expire within this time. Such a key could expire just
+ * before its EXISTS, and would be mistaken for an evicted one.
+ */
 const expiryMarginMs = 10_000;
 const keptReason =
   'it is not deleted, because it may be the only copy of a key that could not be restored';
 
-/** Throws an error reply that concerns all keys, such as OOM, after it has counted the batch. */
+/**
+ * An error reply that concerns all keys, such as OOM, is thrown. The other results of its batch are
+ * added to the report first.
+ */
 export async function writeKeys(context: KeyContext, planned: Report): Promise<void> {
   const { snapshots, plan, report, progress } = context;
   progress.begin('writing', plan.keyCount, 'keys');
   let mayDelete: boolean | undefined;
   const skipped = new Set<string>();
   for (const batch of plan.batches()) {
-    // All deletions come after all other writes.
+    // The plan has all deletions after all other writes, so one check before the first is enough.
     if ('deletions' in batch) mayDelete ??= await isAllRestored(context, planned, skipped);
     for (const writes of batchesOf(writesOf(batch, snapshots), bytesOf)) {
-      if (mayDelete === false) for (const write of writes) report.add('failed', write, keptReason);
-      else for (const each of await writeAll(context, batch.db, writes)) skipped.add(idOf(each));
+      if (mayDelete === false) {
+        for (const write of writes) report.add('failed', write, keptReason);
+      } else {
+        const changed = await writeAll(context, batch.db, writes);
+        for (const write of changed) skipped.add(idOf(write));
+      }
       progress.add(writes.length);
     }
   }
@@ -68,12 +80,16 @@ async function writeAll(
   const hasExpired = ({ endMs }: Write): boolean => endMs !== undefined && endMs <= nowMs;
   for (const write of writes.filter(hasExpired)) report.add('expired', write);
   const unexpired = writes.filter((write) => !hasExpired(write));
-  return count(context, await send(holt, unexpired), nowMs);
+  const results = await send(holt, unexpired);
+  return reportResults(context, results, nowMs);
 }
 
 /**
- * After a RENAME or SWAPDB, a key that did not exist then is the only copy of one that did. So it
- * is deleted only if nothing was left out, and eviction has not taken a restored key away again.
+ * Whether it is safe to delete the keys that did not exist in the past. After `RENAME a b`, the new
+ * key `b` is the cluster's only copy of `a`, and likewise after SWAPDB. So nothing is deleted if
+ * any key could not be restored, or was restored and has been evicted or deleted again.
+ *
+ * `skipped`: the keys that a client has written since the comparison. They need not exist.
  */
 async function isAllRestored(
   context: KeyContext,
@@ -86,8 +102,9 @@ async function isAllRestored(
     if ('deletions' in batch) break;
     const nowMs = await enterDatabase(holt, batch.db);
     const puts = batch.puts.filter(({ endMs = Infinity }) => endMs > nowMs + expiryMarginMs);
+    const snapshot = snapshotAt(snapshots, batch.snapshot);
     const names = puts
-      .map(({ id }) => snapshots[batch.snapshot]!.name(id))
+      .map(({ id }) => snapshot.name(id))
       .filter((name) => !skipped.has(idOf({ db: batch.db, name })));
     const counts = await holt.callAll(names.map((name) => ['EXISTS', name]));
     for (const name of names.filter((_, at) => counts[at] === 0)) {
@@ -97,11 +114,18 @@ async function isAllRestored(
   return !report.hasFailedKeys;
 }
 
+function snapshotAt(snapshots: readonly SnapshotKeys[], position: number): SnapshotKeys {
+  const snapshot = snapshots[position];
+  assert(snapshot !== undefined, 'A plan refers only to the snapshots that it was made from');
+  return snapshot;
+}
+
 function* writesOf(batch: Batch, snapshots: readonly SnapshotKeys[]): Generator<Write, void, void> {
   const { db } = batch;
   if ('puts' in batch) {
+    const snapshot = snapshotAt(snapshots, batch.snapshot);
     for (const { id, seen, endMs } of batch.puts) {
-      const value = snapshots[batch.snapshot]!.value(id);
+      const value = snapshot.value(id);
       yield { kind: 'key', db, name: value.name, value, seen, endMs };
     }
     return;
@@ -116,10 +140,15 @@ function bytesOf({ name, value, seen }: Write): number {
   return name.length + (value?.size ?? 0) + (seen?.byteLength ?? 0);
 }
 
+/** Whether both the value to write and the present one are small enough for a single command. */
+function isSmall({ value, seen }: Write): boolean {
+  if (value !== undefined && needsStaging(value)) return false;
+  return seen === undefined || fitsScript(seen);
+}
+
+/** Pipelines the small writes. Then sends the others, and those over the budget, one by one. */
 async function send(holt: Endpoint, writes: readonly Write[]): Promise<Map<Write, Result>> {
-  const small = writes.filter(
-    ({ value, seen }) => !(value && needsStaging(value)) && (!seen || fitsScript(seen)),
-  );
+  const small = writes.filter(isSmall);
   const replies = await holt.attempt(small.map(conditionalCommandOf));
   const results = new Map(small.map((write, at) => [write, replies[at] as Result]));
   for (const write of writes) {
@@ -132,10 +161,14 @@ async function send(holt: Endpoint, writes: readonly Write[]): Promise<Map<Write
 
 function sendAlone(holt: Endpoint, write: Write): Promise<Result> {
   const { name, value, seen } = write;
-  if (seen === undefined || (value && needsStaging(value))) return writeStaged(holt, value!, seen);
+  if (seen === undefined || (value && needsStaging(value))) {
+    assert(value !== undefined, 'Only a key that existed at the comparison is deleted');
+    return writeStaged(holt, value, seen);
+  }
   return transactIfUnchanged(holt, { name, seen }, [commandOf(write)]);
 }
 
+/** A missing key needs no script: SET NX and RESTORE without REPLACE are conditional already. */
 function conditionalCommandOf(write: Write): Words {
   const { name, seen } = write;
   return seen === undefined ? commandOf(write) : ifUnchanged({ name, seen }, commandOf(write));
@@ -145,14 +178,17 @@ function commandOf({ name, value, seen }: Write): Words {
   if (value === undefined) return ['UNLINK', name];
   const { text, expiresMs } = value;
   if (text === undefined) {
-    const command = ['RESTORE', name, expiresMs ?? '0', value.dump()!, 'ABSTTL'];
+    const payload = value.dump();
+    assert(payload !== undefined, 'A value that is too large for DUMP is staged');
+    const command = ['RESTORE', name, expiresMs ?? '0', payload, 'ABSTTL'];
     return seen === undefined ? command : [...command, 'REPLACE'];
   }
   const command = seen === undefined ? ['SET', name, text, 'NX'] : ['SET', name, text];
   return expiresMs === undefined ? command : [...command, 'PXAT', expiresMs];
 }
 
-async function count(
+/** Adds the results to the report. Returns the writes whose keys a client has changed. */
+async function reportResults(
   { holt, report }: KeyContext,
   results: ReadonlyMap<Write, Result>,
   nowMs: number,
@@ -167,7 +203,8 @@ async function count(
     else fatal ??= result;
   }
   if (fatal !== undefined) throw fatal;
-  // A write that was repeated after an uncertain reply may have met its own result.
+  // A failed condition does not prove that a client wrote the key. If the write was repeated after
+  // an uncertain reply, its own first attempt may have changed the key.
   for await (const [write, present] of readPresent(holt, skipped)) {
     const isDone = write.value ? isSameValue(write.value, present, nowMs) : present === undefined;
     report.add(isDone ? actionOf(write) : 'changed', write);

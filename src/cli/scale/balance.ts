@@ -12,7 +12,7 @@ export type SlotWeights = Float64Array;
 /** A slot is heavy if it weighs this many times the mean, and is among the heaviest. */
 const heavyFactor = 8;
 const heavySlotsMax = 512;
-/** A group may keep this share more than its target. */
+/** A group may exceed its target weight by this fraction. */
 const slack = 0.03;
 /** Slots move only if the heaviest group now weighs this many times what it would afterwards. */
 const gainMin = 1.1;
@@ -34,7 +34,7 @@ export function isWorthMoving(before: SlotGroups, after: SlotGroups, weights: Sl
   return heaviest(before) > gainMin * heaviest(after);
 }
 
-/** The heaviest slot, if it alone weighs clearly more than the mean of so many groups. */
+/** The heaviest slot, if it alone weighs clearly more than an equal share of one group. */
 export function dominantSlot(weights: SlotWeights, groupCount: number): number | undefined {
   const heaviest = weights.reduce((a, b) => Math.max(a, b));
   const isDominant = heaviest > (gainMin * totalOf(weights)) / groupCount;
@@ -54,8 +54,9 @@ class Balance {
   readonly #owners: SlotGroups;
   readonly #groups: readonly number[];
   readonly #weights: SlotWeights;
+  /** The weight of each group, with the moves so far. */
   readonly #sums: Map<number, number>;
-  /** The heaviest first. */
+  /** The heavy slots, the heaviest first. */
   readonly #heavy: readonly number[];
   /** The weight that each group should have. */
   readonly #target: number;
@@ -87,46 +88,60 @@ class Balance {
     return this.#owners;
   }
 
-  /** No group keeps more heavy slots than fit. A receiver can give light slots away in return. */
+  /**
+   * Spreads the heavy slots so that those of one group do not exceed its target, where possible.
+   * Light slots do not count here: a group that receives a heavy slot can give them away later.
+   */
   #separateHeavySlots(): void {
-    const sums = new Map(this.#groups.map((group) => [group, 0]));
+    const heavySums = new Map(this.#groups.map((group) => [group, 0]));
+    const heavySumOf = (group: number): number => heavySums.get(group) ?? 0;
     for (const slot of this.#heavy) {
       const weight = this.#weights[slot]!;
-      const least = sums.get(lightest(this.#groups, sums))!;
+      // If the slot fits nowhere, the groups with the least heavy weight are the candidates.
+      const least = heavySumOf(lightest(this.#groups, heavySums));
       const limit = Math.max(least, this.#target * (1 + slack) - weight);
-      const fitting = this.#groups.filter((group) => sums.get(group)! <= limit);
+      const fitting = this.#groups.filter((group) => heavySumOf(group) <= limit);
       if (!fitting.includes(this.#owners[slot]!)) this.#move(slot, lightest(fitting, this.#sums));
-      add(sums, this.#owners[slot]!, weight);
+      add(heavySums, this.#owners[slot]!, weight);
     }
   }
 
+  /** Moves heavy slots from groups above their target to the lightest group, if they fit there. */
   #shedHeavySlots(): void {
     for (const slot of this.#heavy) {
       const weight = this.#weights[slot]!;
       const receiver = lightest(this.#groups, this.#sums);
       const fits = this.#excessOf(receiver) + weight <= this.#target * slack;
-      if (fits && this.#excessOf(this.#owners[slot]!) > weight / 2) this.#move(slot, receiver);
+      const bringsOwnerCloser = this.#excessOf(this.#owners[slot]!) > weight / 2;
+      if (fits && bringsOwnerCloser) this.#move(slot, receiver);
     }
   }
 
+  /**
+   * Moves light slots away from the groups that are above their target or are being removed. One
+   * receiver takes consecutive slots until it reaches its target, so that they form ranges.
+   */
   #shedLightSlots(): void {
     const heavy = new Set(this.#heavy);
     const staying = new Set(this.#groups);
     const light = this.#weights.map((weight, slot) => (heavy.has(slot) ? 0 : weight));
     const lightSums = groupWeights(this.#owners, light);
-    // Among many groups, a new one gets its share only if each of the others gives a little.
+    // The slack is ignored while a group has less than half of its target. If one group joins 50,
+    // each of those is only 2 % above its target, and the new one would get nothing.
     const isAnyShort = this.#groups.some((group) => this.#excessOf(group) < -this.#target / 2);
-    const least = isAnyShort ? 0 : this.#target * slack;
+    const toleratedExcess = isAnyShort ? 0 : this.#target * slack;
     const donors = new Set(
-      this.#groups.filter((each) => {
-        const lightSum = lightSums.get(each) ?? 0;
-        return this.#excessOf(each) > least && lightSum > (this.#sums.get(each) ?? 0) * slack;
+      this.#groups.filter((group) => {
+        // A group whose weight is almost all in heavy slots gains nothing by giving light ones.
+        const hasLightWeight = (lightSums.get(group) ?? 0) > (this.#sums.get(group) ?? 0) * slack;
+        return this.#excessOf(group) > toleratedExcess && hasLightWeight;
       }),
     );
     let receiver = lightest(this.#groups, this.#sums);
     for (let slot = light.length - 1; slot >= 0; slot -= 1) {
       if (heavy.has(slot)) continue;
       const owner = this.#owners[slot]!;
+      // Moving a slot brings a group closer to its target only if the gap exceeds half the slot.
       const half = light[slot]! / 2;
       if (this.#excessOf(owner) <= half) donors.delete(owner);
       if (staying.has(owner) && !donors.has(owner)) continue;

@@ -27,7 +27,8 @@ export async function follow(cluster: RemoteCluster): Promise<ClusterStatus> {
       const work = isKnown ? workText(status) : `waiting: ${status}`;
       const line = isKnown ? `${work}${rateText(status)}` : work;
       if (performance.now() - reported.atMs >= reportMs) {
-        const problems = isKnown && work === reported.work ? await problemsOf(cluster) : '';
+        const isStalled = isKnown && work === reported.work;
+        const problems = isStalled ? await problemsOf(cluster) : '';
         const text = problems || (process.stderr.isTTY ? '' : `${line}\n`);
         progress.end();
         if (text !== reported.text) process.stderr.write(text);
@@ -45,7 +46,11 @@ function messageOf(error: unknown): string {
   throw error;
 }
 
-/** A follower keeps replicating below `min-free-disk`, and would exit when its disk is full. */
+/**
+ * Throws if slot moves are paused, and pauses them if a server that receives slots is low on disk.
+ * `min-free-disk` does not protect that server: a follower keeps replicating below it, and would
+ * exit when its disk is full.
+ */
 async function checkMoves(cluster: RemoteCluster, status: ClusterStatus): Promise<void> {
   const { servers, groups, moves, areMovesPaused } = status;
   if (moves === undefined) return;

@@ -19,8 +19,10 @@ export function chooseGroups(
 ): GroupChoice {
   const replicas = groups.reduce((most, group) => Math.max(most, voterCount(group)), 1);
   const threads = [...servers.values()].reduce((sum, each) => sum + each.threads, 0);
-  // While every server has all data, another group takes no writes off any of them.
+  // With no more servers than replicas, every server has a replica of every group and executes all
+  // writes, so more groups would not help. With more servers, there is one group for each.
   const least = servers.size > Math.max(replicas, desiredReplicas) ? servers.size : 1;
+  // There are more groups than servers only if each replica gets a thread of its own.
   const most = Math.max(servers.size, Math.floor(threads / replicas), 1);
   const count = wanted ?? Math.min(Math.max(groups.length, least), most);
   const notes: string[] = [];
@@ -35,7 +37,8 @@ export function chooseGroups(
   if (count > groups.length && Math.max(replicas, desiredReplicas) < 3 && servers.size >= 3) {
     notes.push('The groups tolerate no failure. `holt cluster set-replicas 3` adds replicas.');
   }
-  // The most redundant groups stay, and among them those that save copying slots and replicas.
+  // The groups with the most voters stay. Ties are broken so that less is copied: first in favour
+  // of groups that have slots, then of those with fewer replicas on servers that must be emptied.
   const misplaced = (group: GroupStatus): number =>
     group.replicas.filter(({ server }) => !servers.has(server)).length;
   const ranked = groups.toSorted(

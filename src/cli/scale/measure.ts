@@ -11,7 +11,10 @@ export const periodCount = 4;
 /** The limit of HOLT CLUSTER SLOT-USAGE. */
 export const periodSecondsMax = 300;
 
-/** The load is counted in small reads. A write is executed and logged by every replica. */
+/**
+ * The unit of load is one small read. A write counts as several, because every replica executes and
+ * logs it.
+ */
 const readsPerWrite = 3;
 const bytesPerRead = 4096;
 
@@ -20,17 +23,21 @@ export async function measureSlots(
   cluster: RemoteCluster,
   seconds: number,
 ): Promise<Pick<PlanInput, 'bytes' | 'periods'>> {
-  const usages: SlotUsage[] = [];
-  do usages.push(await usageOf(cluster, Math.round(seconds / periodCount)));
-  while (seconds > 0 && usages.length < periodCount);
+  const periodSeconds = Math.round(seconds / periodCount);
+  let latest = await usageOf(cluster, periodSeconds);
+  const usages = [latest];
+  while (seconds > 0 && usages.length < periodCount) {
+    latest = await usageOf(cluster, periodSeconds);
+    usages.push(latest);
+  }
   return {
-    bytes: Float64Array.from(usages.at(-1)!.bytes),
+    bytes: Float64Array.from(latest.bytes),
     periods: seconds > 0 ? usages.map(loadOf) : [],
   };
 }
 
 async function usageOf(cluster: RemoteCluster, seconds: number): Promise<SlotUsage> {
-  // A change of leader costs one answer.
+  // A group whose leader changes during a measurement is missing from it, so it is repeated.
   for (let attempt = 1; ; attempt += 1) {
     const usage = await readSlotUsage(cluster, seconds);
     if (usage === undefined) throw new AdminError('the server cannot measure slots: upgrade it');

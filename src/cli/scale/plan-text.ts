@@ -1,5 +1,6 @@
 // The plan of `holt cluster scale`, as the operator reads it.
 
+import assert from 'node:assert/strict';
 import { inMebibytes } from '../../tooling/progress.js';
 import { table } from '../../tooling/table.js';
 import { type GroupShare, isEmpty, type ScalePlan } from './plan.js';
@@ -26,9 +27,11 @@ function groupLines({ before, after }: ScalePlan): string[] {
   const groups = new Set([...before, ...after].map(({ group }) => group));
   const rows = [...groups].map((group) => {
     const [old, next] = [before, after].map((all) => all.find((each) => each.group === group));
+    const either = old ?? next;
+    assert(either !== undefined, 'A group of the plan exists before or after the change');
     return [
       `${group}${old === undefined ? ' (new)' : ''}${next === undefined ? ' (removed)' : ''}`,
-      ...shown.map(([, cell]) => changeText(cell(old ?? next!), cell(next ?? old!))),
+      ...shown.map(([, cell]) => changeText(cell(old ?? either), cell(next ?? either))),
     ];
   });
   return table([['group', ...shown.map(([title]) => title)], ...rows]);

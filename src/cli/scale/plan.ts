@@ -1,5 +1,6 @@
 // The plan of `holt cluster scale`: a pure function of what the cluster has reported.
 
+import assert from 'node:assert/strict';
 import { type SlotRange, slotCount } from '../../../sqlite-sm/internal.js';
 import {
   type ClusterStatus,
@@ -24,7 +25,7 @@ export interface PlanInput {
   /** The cluster's own plan for this choice, with the same number of slots in each group. */
   readonly preview: Preview;
   readonly bytes: SlotWeights;
-  /** The load in consecutive periods. Empty unless it is balanced. */
+  /** The load in consecutive periods. Empty unless `by` is `load`. */
   readonly periods: readonly SlotWeights[];
 }
 
@@ -52,7 +53,7 @@ export interface ScalePlan {
   readonly obstacles: readonly string[];
 }
 
-/** `live.db`, a snapshot and the next snapshot. */
+/** A replica has its data on disk up to three times: `live.db`, a snapshot and the next one. */
 const copiesOnDisk = 3;
 
 export function makePlan(input: PlanInput): ScalePlan {
@@ -69,9 +70,13 @@ export function makePlan(input: PlanInput): ScalePlan {
   }
   const chosen = chooseSlots(owners, [...places.keys()], input);
   const after = sharesOf(places, chosen.owners, input);
+  // For each slot, the group that it moves to, or 0 if it stays.
   const targets = chosen.owners.map((group, slot) => (group === owners[slot] ? 0 : group));
   const movedBytes = bytes.filter((_, slot) => targets[slot] !== 0);
-  const copied = preview.replicas.flatMap(({ group }) => before.filter((g) => g.group === group));
+  // One share for each replica that is copied. The replicas of new groups have nothing to copy.
+  const copied = preview.replicas.flatMap(({ group }) =>
+    before.filter((share) => share.group === group),
+  );
   const space = checkSpace(input.capacities, before, after);
   return {
     by,
@@ -154,13 +159,17 @@ function checkSpace(
   const notes: string[] = [];
   const obstacles: string[] = [];
   for (const [server, gain] of gainsOf(before, after)) {
-    const { dataBytes, maxmemory, evicts, diskBytes } = capacities.get(server)!;
+    const capacity = capacities.get(server);
+    assert(capacity !== undefined, 'The capacity of each server that gets data is known');
+    const { dataBytes, maxmemory, evicts, diskBytes } = capacity;
     const isHere = ({ servers }: GroupShare): boolean => servers.includes(server);
     const finalBytes = dataBytes + bytesOf(after.filter(isHere)) - bytesOf(before.filter(isHere));
-    const peakBytes = after.filter(isHere).reduce((sum, { group, bytes }) => {
+    // A replica that moves here may arrive with its present size, before slots have left its group.
+    let peakBytes = finalBytes;
+    for (const { group, bytes } of after.filter(isHere)) {
       const copied = before.find((old) => old.group === group && !isHere(old));
-      return sum + Math.max(0, (copied?.bytes ?? 0) - bytes);
-    }, finalBytes);
+      peakBytes += Math.max(0, (copied?.bytes ?? 0) - bytes);
+    }
     if (maxmemory > 0 && peakBytes > maxmemory) {
       const [amount, remedy] =
         finalBytes > maxmemory

@@ -28,11 +28,11 @@ export class RemoteCluster implements AskedServer {
     return askCluster({ address, access: this.access }, words);
   }
 
-  /** Throws `AdminError` unless the status is current. The next call then asks another server. */
+  /** Throws `AdminError` unless the status is current. Later requests then go to another server. */
   async status(): Promise<ClusterStatus> {
     try {
       const status = await this.ask<ClusterStatus>(['STATUS']);
-      if (status.clusterId !== (this.#last ?? status).clusterId) {
+      if (this.#last !== undefined && status.clusterId !== this.#last.clusterId) {
         throw new AdminError('the server belongs to another cluster');
       }
       if (status.removedServer !== undefined) {
@@ -43,7 +43,8 @@ export class RemoteCluster implements AskedServer {
       return status;
     } catch (error) {
       const servers = this.#last?.servers ?? [];
-      const next = servers[this.#failures++ % servers.length];
+      const next = servers[this.#failures % servers.length];
+      this.#failures += 1;
       if (next !== undefined) this.address = requireAddress(next.address);
       throw error;
     }

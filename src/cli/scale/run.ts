@@ -25,7 +25,7 @@ import { dividesKeyspace, isEmpty, makePlan, type ScalePlan } from './plan.js';
 import { planText } from './plan-text.js';
 import type { RemoteCluster } from './remote-cluster.js';
 
-/** How often a plan is made when other changes come first. */
+/** How many plans are made at most, if the cluster keeps changing before one is recorded. */
 const plansMax = 3;
 /** A working archive is less than ten seconds behind. */
 const archiveLagSecondsMax = 15;
@@ -102,14 +102,15 @@ async function prepare(
   const measured = await measureSlots(cluster, seconds);
   const removedServers = status.servers
     .map(({ server }) => server)
-    .filter((n) => named.includes(n));
+    .filter((server) => named.includes(server));
   const plan = makePlan({ by, status, capacities, removedServers, choice, preview, ...measured });
   const moves = plan.slots.flatMap(({ to, slots }) =>
     slots.flatMap((range) => ['MOVE-SLOTS', to, ...range]),
   );
   const notes = choice.removed.length > 0 ? await archiveNotes(cluster) : [];
   const noted = { ...plan, notes: [...plan.notes, ...notes] };
-  return { plan: await withShardingCheck(cluster, noted, options), request: [...change, ...moves] };
+  const checked = await withShardingCheck(cluster, noted, options);
+  return { plan: checked, request: [...change, ...moves] };
 }
 
 /** A warning, if the removal of a group would leave a gap in the archive. */
@@ -142,7 +143,10 @@ async function settledStatus(cluster: RemoteCluster, options: ScaleOptions) {
   return follow(cluster);
 }
 
-/** Returns those of the servers that are to have replicas, but checks the release of all. */
+/**
+ * Returns the capacities of the servers that are to have replicas. The other servers that are up
+ * are asked too, because the question fails if a server's release is too old to scale.
+ */
 async function capacitiesOf(
   cluster: RemoteCluster,
   { servers }: ClusterStatus,

@@ -1,5 +1,6 @@
 // Decides which group gets which slots, and whether moving them pays: pure functions.
 
+import assert from 'node:assert/strict';
 import { firstSingleShardDatabase, singleShardSlot } from '../../../sqlite-sm/internal.js';
 import type { SlotGroups } from '../../metadata/index.js';
 import { balance, dominantSlot, isWorthMoving, type SlotWeights, totalOf } from './balance.js';
@@ -12,7 +13,7 @@ export interface SlotChoice {
 /** What a slot weighs without keys, so that a nearly empty cluster is divided by slots. */
 const emptySlotBytes = 1;
 
-/** `groups`: those that there will be. */
+/** `groups`: the groups after the change. */
 export function slotsByBytes(
   owners: SlotGroups,
   groups: readonly number[],
@@ -20,13 +21,15 @@ export function slotsByBytes(
 ): SlotChoice {
   const weights = bytes.map((each) => each + emptySlotBytes);
   const balanced = balance(owners, groups, weights);
-  const moves = !areOwners(groups, owners) || isWorthMoving(owners, balanced, weights);
-  return { owners: moves ? balanced : owners, notes: dominanceNotes(weights, groups, 'data') };
+  // If groups are added or removed, slots have to move however little the balance improves.
+  const shouldMove = !areOwners(groups, owners) || isWorthMoving(owners, balanced, weights);
+  return { owners: shouldMove ? balanced : owners, notes: dominanceNotes(weights, groups, 'data') };
 }
 
 /**
  * `periods`: the load in consecutive periods. Slots move for the load only if a plan made from the
- * first period would have helped in each later one. Otherwise it would be outdated on arrival.
+ * first period would have helped in each later one. Otherwise the load is shifting, and the plan
+ * would be outdated by the time the slots have moved.
  */
 export function slotsByLoad(
   present: SlotGroups,
@@ -34,7 +37,8 @@ export function slotsByLoad(
   bytes: SlotWeights,
   periods: readonly SlotWeights[],
 ): SlotChoice {
-  // New groups get their share of idle data too.
+  // If groups are added or removed, the bytes are balanced first, so that a new group also gets its
+  // share of the data that has no load.
   const owners = areOwners(groups, present) ? present : slotsByBytes(present, groups, bytes).owners;
   const load = sumOf(periods);
   if (totalOf(load) === 0) return { owners, notes: ['There was no load to measure.'] };
@@ -42,7 +46,8 @@ export function slotsByLoad(
   const balanced = balance(owners, groups, load);
   if (!isWorthMoving(owners, balanced, load)) return { owners, notes };
   const [first, ...later] = periods;
-  const trial = balance(owners, groups, first!);
+  assert(first !== undefined, 'The load was measured in at least one period');
+  const trial = balance(owners, groups, first);
   if (later.every((period) => isWorthMoving(owners, trial, period))) {
     return { owners: balanced, notes };
   }

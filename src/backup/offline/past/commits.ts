@@ -4,10 +4,14 @@
 //   participant   prepare ─▶        ─▶ commit
 //   coordinator              decide
 //
-// The logs up to one time have no step without the one before. The ends of logs may: a replica has
-// received more of one group than of another. Then a group is taken only up to such a step.
-// Afterwards each lock is released as the coordinator has decided, and no unacknowledged commit is
-// left, because the restored groups may have other numbers.
+// In the logs, a prepare is called `hold`, and a commit or an abort `release`.
+//
+// If all logs are cut at the same time, no step is without its cause, the step before it. The ends
+// of the logs give no such guarantee: a server may have received a participant's commit, but not
+// the coordinator's decision. The participant is then restored only up to just before that commit.
+//
+// Afterwards each lock is released as the coordinator has decided. No unacknowledged commit is
+// left, because it names its participant by number, and the restored groups may have other numbers.
 
 import {
   type LoggedStep,
@@ -27,9 +31,9 @@ export interface GroupWithSteps {
   readonly log: Source['log'];
   readonly at: Pick<PastState, 'index' | 'slots'>;
   readonly twoPhase: SnapshotCommits;
-  /** Its later entries have no stamp below this one. */
+  /** A lower bound for the stamps of all that the group has logged after this state. */
   readonly nextStamp: number;
-  /** The record before which it ends, if that is known. */
+  /** The record of an event before which the state ends, if that is known. */
   readonly stop?: Stop | undefined;
 }
 
@@ -42,15 +46,26 @@ type Commands = readonly (readonly Buffer[])[];
 export function lastWholeEntries(groups: readonly GroupWithSteps[]): ReadonlyMap<number, number> {
   const lasts = new Map<number, number>();
   const byNumber = new Map(groups.map((each) => [each.group, each]));
-  // Locks are numbered by the counter of their participant.
-  const lacksHold = ({ group, lock }: UnacknowledgedCommit): boolean =>
-    lock > (byNumber.get(group)?.twoPhase.counter ?? lock);
-  /** By participant. Batches are decided in order, so its earlier locks are decided as well. */
+  // A participant numbers its locks from its counter. So if the number of a lock is above the
+  // counter, the participant's state ends before that prepare.
+  const lacksHold = ({ group, lock }: UnacknowledgedCommit): boolean => {
+    const participant = byNumber.get(group);
+    return participant !== undefined && lock > participant.twoPhase.counter;
+  };
+  /**
+   * By participant: its highest lock with a known decision. Batches are decided in order, so its
+   * earlier locks are decided as well.
+   */
   const lastDecided = new Map<number, number>();
-  const note = ({ group, lock }: UnacknowledgedCommit): void =>
-    void lastDecided.set(group, Math.max(lock, lastDecided.get(group) ?? 0));
-  /** By group: its later steps have no stamp below this one. */
+  const noteDecided = (commits: readonly UnacknowledgedCommit[]): void => {
+    for (const { group, lock } of commits) {
+      lastDecided.set(group, Math.max(lock, lastDecided.get(group) ?? 0));
+    }
+  };
+  /** By group: a lower bound for the stamps of the steps that are not restored. */
   const endStamps = new Map(groups.map(({ group, nextStamp }) => [group, nextStamp]));
+
+  // A coordinator ends before its first decision whose prepare a participant lacks.
   for (const each of groups) {
     for (const { index, stamp, step } of stepsIn(each)) {
       if (step.kind !== 'decide') continue;
@@ -59,23 +74,28 @@ export function lastWholeEntries(groups: readonly GroupWithSteps[]): ReadonlyMap
         endStamps.set(each.group, stamp);
         break;
       }
-      step.unacknowledged.forEach(note);
+      noteDecided(step.unacknowledged);
     }
     if (lasts.has(each.group)) continue;
     if (each.twoPhase.unacknowledged.some(lacksHold)) lasts.set(each.group, 0);
-    each.twoPhase.unacknowledged.forEach(note);
+    noteDecided(each.twoPhase.unacknowledged);
   }
+
+  // A participant ends before its first commit whose decision the coordinator lacks.
   for (const each of groups) {
+    // The log may begin after a prepare. Until one names the coordinator, it is taken to be the
+    // first group that owns slots.
     let coordinator = groups.find(({ at }) => at.slots.length > 0)?.group ?? 0;
     for (const { index, stamp, step } of stepsIn(each)) {
       if (index > (lasts.get(each.group) ?? index)) break;
       if (step.kind === 'hold') coordinator = step.coordinator;
       if (step.kind !== 'release' || !step.hasEffect || coordinator === each.group) continue;
       if (step.lock <= (lastDecided.get(each.group) ?? 0)) continue;
-      // The decision of an earlier release may be in the part of a log that is gone.
-      if (stamp >= (endStamps.get(coordinator) ?? Number.POSITIVE_INFINITY)) {
-        lasts.set(each.group, index - 1);
-      }
+      // No decision was found, but it may be in the compacted part of the coordinator's log. The
+      // stamp of a decision is at most that of its commit, so the coordinator has the decision of
+      // every commit from before its end.
+      const coordinatorEndStamp = endStamps.get(coordinator) ?? Number.POSITIVE_INFINITY;
+      if (stamp >= coordinatorEndStamp) lasts.set(each.group, index - 1);
     }
   }
   return lasts;
@@ -95,7 +115,8 @@ export function endsOfCommits(groups: readonly GroupWithSteps[]): ReadonlyMap<nu
       if (decided !== undefined && batchId === event?.batchId) {
         decided = releaseBefore(decided, event.places.get(group) ?? 0);
       }
-      // It finds nothing after the decided one, unless that one has failed.
+      // An empty release aborts. It also follows a decided release, so that the slots are unlocked
+      // even if that one fails. Otherwise the lock is gone by then, and it does nothing.
       const empty = packRelease({ lock: number, parts: [] });
       return (decided === undefined ? [empty] : [decided, empty]).map(twoPhaseArgs.release);
     });
@@ -136,12 +157,16 @@ function batchOfEvent(
   return { batchId, places };
 }
 
-/** The keys that a release replaces are left out too, because they come after all parts. */
+/**
+ * The release with only the parts before `place`. Its `contents`, the keys that it replaces, are
+ * left out too, because they are written after all parts.
+ */
 function releaseBefore(release: Buffer, place: number): Buffer {
   const { lock, parts, corrected } = readRelease(release);
   return packRelease({ lock, parts: parts.filter((each) => each < place), corrected });
 }
 
+/** The release that the coordinator has decided for a lock; undefined if it has none. */
 function releaseOf(
   coordinating: GroupWithSteps,
   participant: number,
@@ -151,7 +176,9 @@ function releaseOf(
     group === participant && lock === number;
   const unacknowledged = coordinating.twoPhase.unacknowledged.find(isIt);
   if (unacknowledged !== undefined) return unacknowledged.release;
-  // A commit is forgotten once a majority has applied it, and this replica may not be among them.
+  // The coordinator's state forgets a commit when the participant acknowledges it, which takes only
+  // a majority of the participant's replicas. The restored replica may not be among them and still
+  // hold the lock, so the decision is also looked for in the coordinator's log.
   for (const { step } of stepsIn(coordinating)) {
     const acknowledged = step.kind === 'decide' ? step.unacknowledged.find(isIt) : undefined;
     if (acknowledged !== undefined) return Buffer.from(acknowledged.release);

@@ -52,9 +52,12 @@ export function lockReleasedAt(log: Source['log'], stop: Stop | undefined): numb
 }
 
 /**
- * Lets the groups without a part of the event go up to its stamp, because they may have the
- * decision of a commit that the event has found. That is not done if the event is a two-phase
- * commit itself: a group whose part is not known would then include it.
+ * Lets the groups without a part of the event go up to the event's stamp, which is `bound.ms + 1`.
+ * A transaction may have committed in the event's group just before the event, with the same stamp.
+ * Its decision, in another group, may have that stamp too, and has to be included.
+ *
+ * That is not done if the event is a two-phase commit itself: a group whose part of the event is
+ * not known would then include that part.
  */
 export function withCauses(bound: Bound, sources: readonly Source[]): Bound {
   if (bound.kind !== 'time' || bound.stops === undefined) return bound;
@@ -69,12 +72,14 @@ interface CountedGroup {
   readonly at: { readonly slots: readonly SlotRange[] };
 }
 
-/** A sentence without its full stop, if the state has fewer keys than the event has found. */
+/** A sentence without its full stop, if the state has fewer keys than the event counted. */
 export function missingKeysWarning(
   bound: Bound,
   groups: readonly CountedGroup[],
 ): string | undefined {
-  let [found, missing, command] = [0, 0, ''];
+  let found = 0;
+  let missing = 0;
+  let command = '';
   for (const each of groups) {
     const { keyCount = 0, databases = [], command: name = '' } = stopOf(bound, each.group) ?? {};
     if (keyCount === 0) continue;
@@ -89,7 +94,7 @@ export function missingKeysWarning(
   );
 }
 
-/** No database stands for all. */
+/** If `databases` is empty, the keys of all databases are counted. */
 function countKeys({ files, at }: CountedGroup, databases: readonly number[]): number {
   const keys = new SnapshotKeys(files, at.slots, Math.random);
   try {

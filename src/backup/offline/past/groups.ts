@@ -1,5 +1,6 @@
 // The groups of a cluster as they were at some moment, each from a source of its own.
 
+import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { join, resolve, sep } from 'node:path';
 import {
@@ -51,7 +52,7 @@ export function endOf({ log, snapshots }: OpenSource): {
 } {
   const newest = snapshots.at(-1);
   const { index, term } = newest?.manifest ?? { index: 0, term: 0 };
-  // Entries that do not follow the entry of the snapshot were never committed.
+  // If the log conflicts with the snapshot's last entry, its later entries were never committed.
   const isOverruled = newest !== undefined && isOther(newest, log);
   if (log === undefined || log.lastIndex <= index || isOverruled) return { index, term };
   return { index: log.lastIndex, term: log.termAt(log.lastIndex) ?? term };
@@ -76,8 +77,8 @@ function isFurther(one: OpenSource, other: OpenSource): boolean {
 export function lastStampOf(source: OpenSource): number {
   const { log, snapshots } = source;
   const { index } = endOf(source);
-  const [entry] =
-    log !== undefined && log.lastIndex === index && index > log.baseIndex ? log.entries(index) : [];
+  const isInLog = log !== undefined && log.lastIndex === index && index > log.baseIndex;
+  const [entry] = isInLog ? log.entries(index) : [];
   return entry?.stamp ?? snapshots.at(-1)?.manifest.stamp ?? 0;
 }
 
@@ -99,9 +100,10 @@ export function checkTime(sources: readonly OpenSource[], bound: Bound): void {
 export function leftOut({ log }: OpenSource, index: number): string {
   if (log === undefined || log.lastIndex <= index || log.baseIndex > index) return '';
   const [next] = log.entries(index + 1);
+  assert(next !== undefined, 'A log has all entries between its base and its last index');
   const count = log.lastIndex - index;
   const entries = count === 1 ? '1 later entry' : `${count} later entries`;
-  return `; left out: ${entries}, from ${new Date(next!.stamp).toISOString()} on`;
+  return `; left out: ${entries}, from ${new Date(next.stamp).toISOString()} on`;
 }
 
 export function warningsOf(groups: readonly PastGroup[]): string[] {
@@ -165,20 +167,29 @@ export async function endTwoPhaseCommits(
   for (const [position, source] of sources.entries()) {
     const index = lasts.get(source.group);
     if (index === undefined) continue;
-    whole[position] = await goBack(source, groups[position]!, index, scratch, listener);
+    const group = groups[position];
+    assert(group !== undefined, 'There is one group for each source');
+    whole[position] = await goBack(source, group, index, scratch, listener);
   }
-  return changeGroups(whole, endsOfCommits(withSteps(sources, whole)), scratch);
+  const commands = endsOfCommits(withSteps(sources, whole));
+  return changeGroups(whole, commands, scratch);
 }
 
 function withSteps(sources: readonly OpenSource[], groups: readonly PastGroup[]): GroupWithSteps[] {
   return groups.map(({ at, files, stop }, position) => {
-    const { group, log: whole, snapshots, completeUntilMs = 0 } = sources[position]!;
+    const source = sources[position];
+    assert(source !== undefined, 'There is one source for each group');
+    const { group, log: whole, snapshots, completeUntilMs = 0 } = source;
     const newest = snapshots.at(-1);
     const isOverruled = newest?.manifest.index === at.index && isOther(newest, whole);
     const log = isOverruled ? undefined : whole;
     const [next] = log !== undefined && at.index >= log.baseIndex ? log.entries(at.index + 1) : [];
-    // `completeUntilMs` is by another clock than the stamps, so it only breaks a tie.
-    const stampAfter = next?.stamp ?? at.stamp + Number(completeUntilMs > at.stamp);
+    // Without a next entry, one that the source lacks may have the same stamp as the last one,
+    // unless the source is complete beyond that time. `completeUntilMs` is by another clock than
+    // the stamps, so it is used only to rule out such a tie.
+    const isCompleteBeyond = completeUntilMs > at.stamp;
+    const stampAfter = next?.stamp ?? (isCompleteBeyond ? at.stamp + 1 : at.stamp);
+    // If the state ends inside an entry, the remaining records have the stamp of that entry.
     const nextStamp = at.index === stop?.index ? at.stamp : stampAfter;
     return { group, log, at, nextStamp, stop, twoPhase: readSnapshotCommits(files) };
   });
@@ -188,7 +199,7 @@ export function isEachSlotInOneGroup(groups: readonly PastGroup[]): boolean {
   return missingSlots(groups).length === 0 && !haveCommonSlots(groups.map(({ at }) => at.slots));
 }
 
-/** Whether no step of a transaction lacks its cause. */
+/** Whether the groups have the prepares of each decision, and the decision of each commit. */
 export function areStepsWhole(
   sources: readonly OpenSource[],
   groups: readonly PastGroup[],
@@ -196,6 +207,10 @@ export function areStepsWhole(
   return groups.length === 1 || lastWholeEntries(withSteps(sources, groups)).size === 0;
 }
 
+/**
+ * Writes the group again, ending at `index`. If the source does not reach back that far, the group
+ * stays as it is. The result has a warning in both cases.
+ */
 async function goBack(
   source: OpenSource,
   group: PastGroup,
@@ -240,11 +255,12 @@ async function changeGroups(
   return changed;
 }
 
+/** A path outside `scratch` is left alone, because it belongs to a source. */
 function removeWithin(scratch: string, path: string): void {
   if (resolve(path).startsWith(resolve(scratch) + sep)) fs.rmSync(path, { recursive: true });
 }
 
-/** The same for one group, whose two-phase commits and slot moves stay as they were. */
+/** As `writeGroups` for one group, but its open two-phase commits and slot moves stay open. */
 export async function writeGroup(
   source: OpenSource,
   bound: Bound,
@@ -274,11 +290,12 @@ export function checkWhole(groups: readonly Pick<PastGroup, 'at'>[], bound: Boun
         'them twice. Give --from for the servers of all groups, or another --until',
     );
   }
-  // A group that has ever taken part in a move has this field, so it is only a hint.
+  // A group keeps `moves` after its moves have ended, so this does not prove that one is under way.
   const haveMoved = groups.some(({ at }) => at.moves !== undefined);
   const withoutSlots = groups.findIndex(({ at }) => at.slots.length === 0);
-  if (bound.kind !== 'all' && withoutSlots >= 0 && !haveMoved) {
-    const { index, stamp } = groups[withoutSlots]!.at;
+  const emptyGroup = groups[withoutSlots];
+  if (bound.kind !== 'all' && emptyGroup !== undefined && !haveMoved) {
+    const { index, stamp } = emptyGroup.at;
     throw new DirectoryError(
       `Cannot go back that far: at index ${index}, of ${new Date(stamp).toISOString()}, group ` +
         `${withoutSlots + 1} had not been given its hash slots yet. Give a later --until`,

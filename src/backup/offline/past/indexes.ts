@@ -3,6 +3,7 @@
 // That happens when the sources are of different moments, such as a surviving server and an older
 // backup. A search needs the same indexes in all groups, so they get those of the newest one.
 
+import assert from 'node:assert/strict';
 import {
   applyVersionMax,
   argsOfChange,
@@ -22,7 +23,7 @@ interface Group {
 
 /** The commands that each group has to execute. Groups without any are left out. */
 export function equalIndexes(groups: readonly Group[]): ReadonlyMap<number, PastCommand[]> {
-  // A group without slots gets the indexes with its first ones.
+  // A group without slots is left alone: it receives the indexes together with its first slots.
   const owners = groups.filter(({ at }) => at.slots.length > 0);
   const [newest] = owners.toSorted((one, other) => other.at.stamp - one.at.stamp);
   const wanted = newest?.catalog.filter(isShared) ?? [];
@@ -42,7 +43,7 @@ export function equalIndexes(groups: readonly Group[]): ReadonlyMap<number, Past
 function removalOf(item: CatalogItem): PastCommand[] {
   const { db, name } = item;
   if ('id' in item) return [commandOf(db, { kind: 'drop', id: item.id, deletesDocuments: false })];
-  // They are dropped with their index.
+  // Synonyms are dropped with their index.
   if (item.kind === 'synonyms') return [];
   return [commandOf(db, { kind: 'removeWords', name, words: item.words })];
 }
@@ -58,8 +59,9 @@ function creationOf(item: CatalogItem, all: readonly CatalogItem[]): PastCommand
   const { db, kind, name, words } = item;
   if (kind === 'dictionary') return [commandOf(db, { kind: 'addWords', name, words })];
   const indexes = all.filter((each) => 'id' in each);
-  const { id } = indexes.find((each) => each.db === db && each.name === name)!;
-  return [commandOf(db, { kind: 'addSynonyms', id, name, words })];
+  const index = indexes.find((each) => each.db === db && each.name === name);
+  assert(index !== undefined, 'A catalog with synonyms has the index of the same name');
+  return [commandOf(db, { kind: 'addSynonyms', id: index.id, name, words })];
 }
 
 function commandOf(db: number, change: IndexChange | WordChange): PastCommand {

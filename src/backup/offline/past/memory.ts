@@ -1,5 +1,6 @@
-// Bounds the memory of a replay. Whatever may leave memory is left to the scratch database. A
-// server does that between two entries; a replay never pauses by itself, so it has to wait for it.
+// Bounds the memory of a replay, by evicting values that the scratch database has. A server evicts
+// in the background, between two entries. A replay applies entries in a tight loop, so it has to
+// stop and wait for the eviction.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MemoryBudget, type SqliteStateMachine } from '../../../../sqlite-sm/internal.js';
@@ -9,6 +10,7 @@ const growthBytesMin = 48 * 1024 * 1024;
 
 export class ReplayMemory {
   readonly budget = new MemoryBudget(keptValueBytes);
+  /** The memory use at which the next release is due. */
   #dueBytes = 0;
 
   get isReleaseDue(): boolean {
@@ -21,7 +23,7 @@ export class ReplayMemory {
     if (budget.isFull) machine.save();
     for (const reclaim of budget.reclaimers) if (budget.isFull) reclaim();
     while (budget.isFull && budget.reclaimers.size > 0) await sleep(1);
-    // Each release visits all keys, so they become rarer as the keys grow.
+    // Each release visits all keys, so the interval between two grows with the memory in use.
     this.#dueBytes = budget.usedBytes + Math.max(growthBytesMin, budget.usedBytes / 4);
     budget.limitBytes = this.#dueBytes;
   }

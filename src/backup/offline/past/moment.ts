@@ -4,6 +4,7 @@
 // and at the very end of the logs one group may lack a step of a transaction. Complete histories
 // have a consistent moment shortly before.
 
+import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { DirectoryError } from '../../../disk/index.js';
@@ -31,7 +32,7 @@ export interface PastMoment {
   readonly reachedMs: number;
   /** Sentences without a full stop. */
   readonly warnings: readonly string[];
-  /** The state before an event has fewer keys than the event has found. A warning says so. */
+  /** The state before an event has fewer keys than the event counted. A warning says so. */
   readonly lacksKeys?: boolean;
 }
 
@@ -120,10 +121,11 @@ async function replay(
     checkWhole(groups, bound);
     const lastStamp = Math.max(...groups.map(({ at }) => at.stamp));
     return {
-      groups: groups.map((each, at) => ({
-        ...each,
-        omitted: leftOut(sources[at]!, each.sourceIndex),
-      })),
+      groups: groups.map((each, position) => {
+        const source = sources[position];
+        assert(source !== undefined, 'There is one source for each group');
+        return { ...each, omitted: leftOut(source, each.sourceIndex) };
+      }),
       reachedMs: isComplete && bound.kind === 'time' ? bound.ms : lastStamp,
       warnings: warningsOf(groups),
     };
@@ -133,8 +135,11 @@ async function replay(
 }
 
 /**
- * Before an event, a step without its cause came after the event. `settleGroups` removes just that,
- * whereas an earlier time would also drop writes that the event has found.
+ * Whether the groups are consistent, so that no earlier time has to be tried.
+ *
+ * The state before an event may have a two-phase commit step without its cause. Such a step came
+ * after the event, and `settleGroups` removes just that step. An earlier time would also drop
+ * writes from before the event, such as the last keys that a FLUSHALL deleted.
  */
 function isOneMoment(sources: readonly OpenSource[], groups: readonly PastGroup[]): boolean {
   const isBeforeEvent = groups.some(({ stop }) => stop !== undefined);

@@ -34,15 +34,19 @@ export function endsOfMoves(groups: readonly Group[]): ReadonlyMap<number, Comma
     const { incoming, outgoing } = at.moves ?? noMoves;
     const isHere = slotsIn([...at.slots, ...outgoing.flatMap(({ slots }) => slots)]);
     const given = rangesOf(isHere.map((isIn, slot) => (holders[slot] === group ? 0 : isIn)));
+    const unfinished = incoming.filter(({ isDone }) => !isDone);
+    const finished = incoming.filter(({ isDone }) => isDone);
     const commands = [
-      ...incoming.filter(({ isDone }) => !isDone).map(({ number }) => slotMoveArgs.abort(number)),
+      ...unfinished.map(({ number }) => slotMoveArgs.abort(number)),
+      // The group takes back all that it has handed over, and then drops what belongs to others.
       ...outgoing.map(({ target, number }) => slotMoveArgs.endHandOver(target, number, false)),
       ...(given.length === 0 ? [] : giveAway(given)),
-      // The sources do not ask any more.
-      ...incoming.filter(({ isDone }) => isDone).map(({ number }) => slotMoveArgs.forget(number)),
+      // A target remembers a finished move until its source knows the outcome. The source's side is
+      // ended here too, so it will never ask.
+      ...finished.map(({ number }) => slotMoveArgs.forget(number)),
     ];
     if (commands.length === 0) continue;
-    // The group may not have known yet that it was about to need them.
+    // At the restored moment, the group may not yet have had the apply version of these commands.
     ends.set(group, [raiseVersionArgs(applyVersionMax), ...commands]);
   }
   return ends;
@@ -53,6 +57,7 @@ export function missingSlots(groups: readonly Group[]): SlotRange[] {
   return rangesOf(Uint8Array.from(holdersOf(groups), (group) => (group === 0 ? 1 : 0)));
 }
 
+/** Drops slots by a complete hand-over to group 0, which does not exist. */
 function giveAway(slots: readonly SlotRange[]): Commands {
   return [slotMoveArgs.handOver(0, 0, slots), slotMoveArgs.endHandOver(0, 0, true)];
 }

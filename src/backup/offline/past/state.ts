@@ -5,6 +5,7 @@
 //
 // The sources are only read, so a mistake in the bound can be corrected by trying again.
 
+import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { promisify } from 'node:util';
@@ -74,20 +75,24 @@ export function parseBound(text: string | undefined): Bound {
   if (Number.isNaN(ms) || !isDay(text)) {
     throw new DirectoryError(`Cannot read "${text}": expected ${forms}`);
   }
-  if (zoned.test(text)) {
-    const [ambiguous] = ambiguousZone.exec(text.replace(/\(.*\)$/, '')) ?? [];
-    if (ambiguous !== undefined) {
-      throw new DirectoryError(
-        `Cannot read "${text}": ${ambiguous} is the name of several time zones. Give the offset ` +
-          'instead, as `date -Iseconds` prints it: 2026-03-01T20:00:00+08:00',
-      );
-    }
-    if (!/^\d\d?[/.-]\d/.test(text)) return { kind: 'time', ms };
+  if (!zoned.test(text)) {
+    throw new DirectoryError(`Cannot read "${text}": it has no time zone, expected ${forms}`);
+  }
+  const withoutZoneName = text.replace(/\(.*\)$/, '');
+  const [ambiguous] = ambiguousZone.exec(withoutZoneName) ?? [];
+  if (ambiguous !== undefined) {
+    throw new DirectoryError(
+      `Cannot read "${text}": ${ambiguous} is the name of several time zones. Give the offset ` +
+        'instead, as `date -Iseconds` prints it: 2026-03-01T20:00:00+08:00',
+    );
+  }
+  const beginsWithDayOrMonth = /^\d\d?[/.-]\d/.test(text);
+  if (beginsWithDayOrMonth) {
     throw new DirectoryError(
       `Cannot read "${text}": its first number may be the day or the month, expected ${forms}`,
     );
   }
-  throw new DirectoryError(`Cannot read "${text}": it has no time zone, expected ${forms}`);
+  return { kind: 'time', ms };
 }
 
 /**
@@ -145,7 +150,8 @@ export async function writePastState(
   try {
     if (rest !== undefined) {
       steps.begin('applying the log', rest.byteLengthBehind?.(machine.appliedIndex));
-      await applyAll(machine, entriesWithin(rest, machine.appliedIndex + 1, bound, group), memory);
+      const entries = entriesWithin(rest, machine.appliedIndex + 1, bound, group);
+      await applyAll(machine, entries, memory);
     }
     if (machine.appliedIndex === 0 && bound.kind !== 'all') {
       throw new DirectoryError('Cannot go back that far: that is before the first entry');
@@ -199,7 +205,7 @@ export function openState(
 ): SqliteStateMachine {
   return SqliteStateMachine.open({
     directory,
-    // This database is never trusted later.
+    // This scratch database is never opened again, so it needs neither the real boot id nor syncs.
     bootId: nodeChance.bytes(16).toString('hex'),
     files: { ...machineFiles, makeDurable() {} },
     memory: memory.budget,
@@ -229,7 +235,10 @@ export function isWithin(
   }
 }
 
-/** A snapshot that was held may be older than the log: entries in between are gone. */
+/**
+ * A snapshot that was kept may end before the log begins, because the log has been compacted since.
+ * Then only the snapshot itself can be restored.
+ */
 function checkGap({ manifest }: Snapshot, log: Log, bound: Bound): void {
   const { index } = manifest;
   if (index >= log.baseIndex || (bound.kind === 'index' && bound.index === index)) return;
@@ -250,7 +259,7 @@ function joins(snapshot: Snapshot, log: Log | undefined): boolean {
   return !isOther(snapshot, log);
 }
 
-/** Whether the log has another entry than the last one of the snapshot. */
+/** Whether the log conflicts with the snapshot: it has another term at the snapshot's index. */
 export function isOther({ manifest: { index, term } }: Snapshot, log: Log | undefined): boolean {
   if (log === undefined || index <= log.baseIndex || index > log.lastIndex) return false;
   return log.termAt(index) !== term;
@@ -265,7 +274,9 @@ function* entriesWithin(
   const stop = stopOf(bound, group);
   const end = bound.kind === 'time' ? { ...bound, ms: bound.othersUntilMs ?? bound.ms } : bound;
   for (const entry of log.entries(firstIndex)) {
-    if (stop === undefined ? !isWithin(entry, end) : entry.index > stop.index) return;
+    const isPastEnd = stop === undefined ? !isWithin(entry, end) : entry.index > stop.index;
+    if (isPastEnd) return;
+    // Of the entry with the event, only the records before the event are applied.
     if (entry.index !== stop?.index) yield entry;
     else if (stop.position > 0) yield { ...entry, payload: payloadBefore(entry, stop) };
   }
@@ -289,8 +300,9 @@ export async function applyAll(
 
 async function writeSnapshot(machine: SqliteStateMachine, target: string): Promise<PastState> {
   const written = await promisify(machine.writeSnapshot).call(machine, target);
-  // Without the checksums, because the files will be copied and read again.
-  const { index, term, stamp } = written!;
+  assert(written !== undefined, 'A snapshot that was written has a last entry');
+  // The checksums in `written` are dropped, because the files will be copied and read again.
+  const { index, term, stamp } = written;
   const { ownedSlots: slots, incomingMoves: incoming, outgoingMoves: outgoing } = machine;
   const { counter } = machine;
   const moves = machine.hasMovedSlots && { moves: { incoming, outgoing, counter } };

@@ -30,7 +30,10 @@ export function keepUsers(backup: string, users: string): void {
   writeFileDurably(join(backup, usersName), fileOf(users));
 }
 
-/** Whether the backup has exactly what `keepUsers` writes. It need not understand the rules. */
+/**
+ * Whether the backup has exactly what `keepUsers` writes. It compares bytes, so it also works for
+ * ACL rules that this release cannot parse.
+ */
 export function hasUsers(backup: string, users: string | undefined): boolean {
   const stored = readFileIfExists(join(backup, usersName));
   return users === undefined ? stored === undefined : stored?.equals(fileOf(users)) === true;
@@ -47,7 +50,7 @@ function checksumOf({ crc32: _, ...content }: Readonly<Record<string, unknown>>)
 
 /**
  * The cluster's users in backups and in the directories of stopped servers; undefined when it has
- * none. The server with the newest map counts. Throws `DirectoryError`.
+ * none. If they differ, those of the newest map are returned. Throws `DirectoryError`.
  */
 export function usersIn(directories: readonly string[]): readonly User[] | undefined {
   let newest: KnownUsers | undefined;
@@ -66,7 +69,7 @@ export function localUsersIn(directories: readonly string[]): Buffer | undefined
   for (const directory of directories) {
     const { users, areLocal } = readUsers(directory);
     if (users !== undefined && areLocal === true) {
-      // Without a line, `default` follows the `requirepass` of the new server.
+      // An unmodified `default` user is left out, so that the new server's `requirepass` applies.
       const listed = users.filter((user) => !isDeepStrictEqual(user, defaultUser('')));
       return Buffer.from(listed.map((user) => `${userText(user)}\n`).join(''), 'latin1');
     }
@@ -97,8 +100,8 @@ function readUsers(directory: string): KnownUsers {
   const { users } = content;
   const isOfBackup = path.endsWith(usersName);
   // Backups before 0.6.0 have no checksum.
-  if (isOfBackup && 'crc32' in content && content.crc32 !== checksumOf(content))
-    throw damaged(path);
+  const hasChecksum = isOfBackup && 'crc32' in content;
+  if (hasChecksum && content.crc32 !== checksumOf(content)) throw damaged(path);
   const revision = Number(content.revision ?? 1);
   if (users === undefined && !isOfBackup) return { revision };
   if (!Array.isArray(users) || !users.every(isUser)) throw damaged(path);
