@@ -3,7 +3,9 @@
 //   record(command) ─▶ onTouch … ─▶ keyspace events      for each write, also those of a script
 //   endRecord ─▶ one event for each changed key
 //
-// The notes are undone with their command. Dry runs do not pass `record`, so they leave none.
+// While a record runs, its changes are only noted, because an item in an outbox cannot be undone.
+// When a command is undone, so are the notes about its changes. Dry runs do not go through
+// `record`, so they leave no notes.
 
 import type { Buffer } from 'node:buffer';
 import type { Reply } from '../../resp/internal.js';
@@ -30,10 +32,13 @@ interface Marker {
   readonly kind: 'flush' | 'swap';
 }
 
-/** What a changed key counts besides its name and value: for its notes, and for each event. */
+/** The estimated memory of a changed key besides name and value: its notes, and each event. */
 const noteBytes = 160;
 const eventBytes = 160;
-/** For `Budget.noteWork`, by which a long record keeps its replica alive. */
+/**
+ * The work of one event, for `Budget.noteWork`. That reports progress, so that a replica does not
+ * seem to hang while it makes the events of a long record.
+ */
 const eventSteps = 300;
 
 export class FeedCapture implements CaptureHooks, RunningCapture, CaptureContext {
@@ -44,16 +49,20 @@ export class FeedCapture implements CaptureHooks, RunningCapture, CaptureContext
   readonly #onFailure: (error: unknown) => void;
   /** In the order of their first change. */
   #changes: (CapturedKey | Marker)[] = [];
-  /** By database and name: those to which further changes are added. */
+  /**
+   * By database and name: the keys in `#changes` to which further changes are added. An expiry, a
+   * flush or a swap removes a key from here, so that its next change gets an event of its own.
+   */
   #open: (Map<string, CapturedKey> | undefined)[] = [];
-  /** What the running write has touched, and the hashes among them by their numbers. */
+  /** The keys that the running write has touched. */
   #touched: CapturedKey[] = [];
+  /** The hashes in `#touched` whose changed fields are noted, by their collection numbers. */
   readonly #hashes = new Map<number, CapturedKey>();
-  /** The ids of the keys of `expectExpiry`. */
+  /** The ids of the keys for which the running write has called `expectExpiry`. */
   #expiring: Set<number> | undefined;
-  /** These miss changes, because the record has made more than it can note. */
+  /** The feeds that get a gap, because some changes of this record could not be noted. */
   readonly #lost = new Set<Feed>();
-  /** The command for which the undo log has the length of `#changes`. */
+  /** The number of the last command for which `#saveForUndo` has added a step to the undo log. */
   #savedCommand = -1;
   /** How often the running write has touched matching keys. Long names count several times. */
   #matchCount = 0;
@@ -66,14 +75,14 @@ export class FeedCapture implements CaptureHooks, RunningCapture, CaptureContext
   record(command: Command, args: readonly Buffer[], run: () => Reply): Reply {
     const { changes, undo, db } = this.keyspace;
     const { capture: outer } = changes;
-    const { stepCount: from } = undo;
-    const byteLength = this.#noteBytes + this.valueBytes;
+    const firstUndoStep = undo.stepCount;
+    const bytesBefore = this.#noteBytes + this.valueBytes;
     changes.capture = this;
     try {
       const reply = run();
       if (this.#matchCount === 0) return reply;
-      this.#nameEvents(command, args, db, reply, from);
-      this.#charge(this.#noteBytes + this.valueBytes - byteLength);
+      this.#nameEvents(command, args, db, reply, firstUndoStep);
+      this.#charge(this.#noteBytes + this.valueBytes - bytesBefore);
       return reply;
     } finally {
       changes.capture = outer;
@@ -88,23 +97,31 @@ export class FeedCapture implements CaptureHooks, RunningCapture, CaptureContext
     if (this.#hashes.size > 0) this.#hashes.clear();
   }
 
-  /** A lone command may have been answered already, so it cannot fail. `feedLimits` bounds it. */
+  /**
+   * Charges the work budget for the notes of a write. A command outside a transaction or script may
+   * have been answered at its commit, so it must not fail here. Its steps are subtracted without
+   * the check of `spend`, and only `feedLimits` bounds its work.
+   */
   #charge(byteLength: number): void {
     const { budget } = this.keyspace;
     const steps = budget.prices.feedMatch * this.#matchCount + budget.prices.feedByte * byteLength;
-    if (budget.left.changeWeight === 0) budget.left.steps -= steps;
+    const mustNotFail = budget.left.changeWeight === 0;
+    if (mustNotFail) budget.left.steps -= steps;
     else budget.spend(steps);
   }
 
+  /** Tells the touched keys which keyspace events, such as `set`, the write has caused. */
   #nameEvents(
     command: Command,
     given: readonly Buffer[],
     database: number,
     reply: Reply,
-    from: number,
+    firstUndoStep: number,
   ): void {
-    const pending = this.#touched.length > 0 ? this.keyspace.changes.pending(from) : 'all';
+    if (this.#touched.length === 0) return;
+    const pending = this.keyspace.changes.pending(firstUndoStep);
     if (pending === 'all') return;
+    // `onTouch` has already named the expiries, also those of `expectExpiry`.
     const changes = pending.filter(({ kind }) => kind !== 'expired');
     const args = plainArguments(given);
     for (const each of keyEventsOf({ command, args, database, reply, changes })) {
@@ -134,13 +151,15 @@ export class FeedCapture implements CaptureHooks, RunningCapture, CaptureContext
     this.#saveForUndo();
     const key = this.#open[db]?.get(id) ?? this.#add(db, keys, entry, name, id);
     if (key === undefined) return;
-    // The name of its event is found through the undo log.
+    // `#nameEvents` finds the changes in the undo log, so each of them needs a step there.
     keyspace.changes.isCommandWanted = true;
     key.onTouch(entry, kind);
     this.#touched.push(key);
     if (kind === 'opened' && key.wantsFields) this.#hashes.set(keys.collection(entry), key);
-    if (kind !== 'expired' && this.#expiring?.has(keys.entries.id(entry)) !== true) return;
-    // A write that meets an expired key must not hide the expiry from readers that wait for it.
+    const isExpiry = kind === 'expired' || this.#expiring?.has(keys.entries.id(entry)) === true;
+    if (!isExpiry) return;
+    // An expiry is an event of its own. Otherwise a SET that finds its key expired would give only
+    // a `set` event, and a reader that waits for the expiry would never see it.
     key.onEvent('expired');
     this.#setOpen(db, id, undefined);
   }
@@ -148,14 +167,18 @@ export class FeedCapture implements CaptureHooks, RunningCapture, CaptureContext
   #add(db: number, keys: Keys, entry: number, name: string, id: string): CapturedKey | undefined {
     const bytes = keys.blocks.name(entry);
     const feeds = this.keyspace.feeds.matching(db, bytes, name);
-    if (feeds.length === 0 || !this.#reserve(feeds, name.length)) return undefined;
+    if (feeds.length === 0) return undefined;
+    if (!this.#reserve(feeds, name.length)) return undefined;
     const key = new CapturedKey(this, keys, bytes, feeds);
     this.#changes.push(key);
     this.#setOpen(db, id, key);
     return key;
   }
 
-  /** Returns false if the record has no space for another note. The feeds then get a gap. */
+  /**
+   * Returns false if the record has no space for another note, or the name is too long. The feeds
+   * then get a gap.
+   */
   #reserve(feeds: readonly Feed[], nameBytes: number): boolean {
     this.#noteBytes += noteBytes + (eventBytes + nameBytes) * feeds.length;
     if (this.#noteBytes <= feedLimits.recordBytes && nameBytes <= feedLimits.keyBytes) return true;
@@ -171,19 +194,25 @@ export class FeedCapture implements CaptureHooks, RunningCapture, CaptureContext
     this.#open[db] ??= new Map();
     const open = this.#open[db];
     const before = open.get(id);
-    const use = (each: CapturedKey | undefined) => (each ? open.set(id, each) : open.delete(id));
+    const use = (each: CapturedKey | undefined): void => {
+      if (each === undefined) open.delete(id);
+      else open.set(id, each);
+    };
     this.#onUndo(() => use(before));
     use(key);
   }
 
+  /** Once for each command: lets an undo drop the changes that the command adds. */
   #saveForUndo(): void {
     const { commandNumber } = this.keyspace.undo;
     if (this.#savedCommand === commandNumber) return;
     this.#savedCommand = commandNumber;
-    const [count, noted, valueBytes] = [this.#changes.length, this.#noteBytes, this.valueBytes];
+    const changeCount = this.#changes.length;
+    const notedBytes = this.#noteBytes;
+    const { valueBytes } = this;
     this.#onUndo(() => {
-      this.#changes.length = count;
-      this.#noteBytes = noted;
+      this.#changes.length = changeCount;
+      this.#noteBytes = notedBytes;
       this.valueBytes = valueBytes;
     });
   }
@@ -208,7 +237,8 @@ export class FeedCapture implements CaptureHooks, RunningCapture, CaptureContext
     });
     this.#open = before.map((open, db) => (isChanged(db) ? undefined : open));
     for (const feed of this.keyspace.feeds.all) {
-      if (!isChanged(feed.definition.db) || !this.#reserve([feed], 0)) continue;
+      if (!isChanged(feed.definition.db)) continue;
+      if (!this.#reserve([feed], 0)) continue;
       this.#changes.push({ feed, kind: command === 'swapdb' ? 'swap' : 'flush' });
     }
   }
@@ -217,7 +247,7 @@ export class FeedCapture implements CaptureHooks, RunningCapture, CaptureContext
     const changes = this.#changes;
     if (this.#noteBytes === 0) return;
     const { feeds, budget } = this.keyspace;
-    const { valueBytes } = this;
+    const chargedValueBytes = this.valueBytes;
     this.#changes = [];
     this.#open = [];
     this.#noteBytes = 0;
@@ -229,13 +259,15 @@ export class FeedCapture implements CaptureHooks, RunningCapture, CaptureContext
         }
       });
     } catch (error) {
-      // The record has taken effect, and a bug here would stop all replicas at each start.
+      // The record has already taken effect. If a bug were thrown from here, it would stop every
+      // replica, and again at each start when the record is replayed. So the feeds get a gap.
       if (isLocalFailure(error)) throw error;
       this.#onFailure(error);
       for (const feed of feeds.all) this.#lost.add(feed);
     }
-    // Nothing can fail for it any more, but the replica pauses between records by their cost.
-    budget.left.steps -= budget.prices.feedByte * (this.valueBytes - valueBytes);
+    // The record can no longer fail for exceeding its budget. Reading the new values is charged all
+    // the same, because the cost of records decides when the replica pauses between them.
+    budget.left.steps -= budget.prices.feedByte * (this.valueBytes - chargedValueBytes);
     this.valueBytes = 0;
     if (this.#lost.size === 0) return;
     for (const feed of this.#lost) {
@@ -253,7 +285,8 @@ export class FeedCapture implements CaptureHooks, RunningCapture, CaptureContext
       if (event === undefined || !takesEvent(feeds, feed)) continue;
       budget.noteWork(eventSteps);
       facts ??= key.facts(timeMs);
-      // Short commands can have long events, and may fill the outbox before anything slows them.
+      // A short command can have a long event, such as an APPEND to a long string. Such commands
+      // may fill the outbox before writers are slowed, so long values are left out near its limit.
       const shown = isFilled(feeds, feed, 3 / 4) ? withoutLongValues(facts) : facts;
       feed.outbox.append(keyEventItem(feed.definition, event, shown));
     }

@@ -16,7 +16,10 @@ import { mayHaveValue } from './values.js';
 /** As many as one record of active expiry deletes. */
 const dueKeysMax = 200;
 
-/** The keys of the command must not be cold. `stampMs`: of its entry. */
+/**
+ * The cold values that the events of this write need. Values of keys whose names have left memory
+ * are not found, so the caller fetches those keys first. `stampMs` is the stamp of the log entry.
+ */
 export function* coldValuesOf(
   keyspace: Keyspace,
   command: Command,
@@ -25,14 +28,16 @@ export function* coldValuesOf(
   stampMs: number,
 ): Generator<ColdData> {
   const { all } = keyspace.databases;
-  if (command.name === 'holt|feed-scan') return yield* ofScan(keyspace, String(args[1]));
-  if (command.name !== 'holt|expire-due') {
+  if (command.name === 'holt|feed-scan') {
+    yield* ofScan(keyspace, String(args[1]));
+  } else if (command.name === 'holt|expire-due') {
+    for (const [eachDb, keys] of all.entries()) {
+      const due = dueKeys(keyspace, keys, stampMs, dueKeysMax).map(({ entry }) => entry);
+      yield* ofEntries(keyspace, eachDb, due);
+    }
+  } else {
     const entries = commandKeys(command, args).map((name) => all[db]!.findInMemory(name));
-    return yield* ofEntries(keyspace, db, entries);
-  }
-  for (const [each, keys] of all.entries()) {
-    const due = dueKeys(keyspace, keys, stampMs, dueKeysMax).map(({ entry }) => entry);
-    yield* ofEntries(keyspace, each, due);
+    yield* ofEntries(keyspace, db, entries);
   }
 }
 
@@ -50,7 +55,7 @@ function* ofScan(keyspace: Keyspace, id: string): Generator<ColdData> {
   const feed = keyspace.feeds.find(id);
   if (!feed?.definition.wantsNew || feed.progress.scans.length === 0) return;
   const keys = keyspace.databases.all[feed.definition.db]!;
-  // The size of a cold collection is only an estimate.
+  // The size of a cold collection is only an estimate, so twice the limit of a step is fetched.
   let leftBytes = 2 * feedLimits.scannedBytes;
   for (const entry of nextKeys(keyspace, feed).entries) {
     const data = coldValueOf(keys, entry);
@@ -70,10 +75,14 @@ export function* trimsOf(keyspace: Keyspace, args: readonly Buffer[]): Generator
   const feed = keyspace.feeds.find(String(args[2]));
   if (feed === undefined) return;
   for (const threshold of thresholdsOf(feed.definition, keyspace.nowMs)) {
-    const words =
-      'id' in threshold
-        ? ['minid', formatId(threshold.id)]
-        : ['maxlen', `${Math.max(0, threshold.length - unpackItem(args[5]!).length)}`];
+    let words: string[];
+    if ('id' in threshold) {
+      words = ['minid', formatId(threshold.id)];
+    } else {
+      // The delivered items are not in the stream yet, and each will push out one more entry.
+      const itemCount = unpackItem(args[5]!).length;
+      words = ['maxlen', `${Math.max(0, threshold.length - itemCount)}`];
+    }
     yield [Buffer.from('xtrim'), args[1]!, ...words.map((word) => Buffer.from(word))];
   }
 }

@@ -1,5 +1,6 @@
 // The commands of change feeds that are in logs or on links. Clients cannot send them.
 
+import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { okReply, type Reply } from '../../resp/internal.js';
 import { featureVersions } from '../base/versions.js';
@@ -13,7 +14,7 @@ import { scanSome } from './initial-scan.js';
 import { endOverflow, isFilled, netstring } from './items.js';
 import { feedStatuses } from './status.js';
 
-/** One delivery ends with the item that reaches either limit. It takes some milliseconds. */
+/** A delivery ends with the item that reaches either limit. A full one takes some milliseconds. */
 const batchItemsMax = 512;
 const batchBytesMax = 512 * 1024;
 
@@ -22,7 +23,8 @@ function acknowledge({ feeds, stampMs }: Keyspace, args: readonly Buffer[]): Rep
   const feed = feeds.find(id);
   if (feed === undefined) return okReply;
   if (problem === feedDropped.text) {
-    // A group without slots takes no part in the drop.
+    // A group without slots takes no part in the two-phase commit that drops a feed. It learns of
+    // the drop only when the group of the stream refuses a delivery.
     feeds.replace(feeds.all.filter((each) => each !== feed));
     return okReply;
   }
@@ -51,7 +53,9 @@ export const feedArgs = {
     const last = Math.min(outbox.last, first + batchItemsMax - 1);
     let items = '';
     for (let number = first; number <= last && items.length < batchBytesMax; number++) {
-      items += netstring(outbox.at(number)!);
+      const item = outbox.at(number);
+      assert(item !== undefined, 'A delivery begins with an item that is still in the outbox');
+      items += netstring(item);
     }
     return [
       Buffer.from('holt|feed-deliver'),

@@ -25,8 +25,9 @@ export const noSuchFeed = errorReply('ERR No such feed in this database');
 const feedExists = errorReply('ERR A feed with this name already exists');
 
 /**
- * A client's change runs in a two-phase commit that has locked all slots. What has passed the dry
- * run must not be refused at the commit, because the other groups make the change.
+ * A client's change runs in a two-phase commit that has locked all slots. A change that has passed
+ * the dry run must not be refused at the commit: the other groups would still make it, and the
+ * groups would then have different feeds.
  */
 export function changeFeeds(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const { feeds } = keyspace;
@@ -56,7 +57,8 @@ function create(keyspace: Keyspace, definition: FeedDefinition): Reply {
   const stream = exists ? keyspace.read(key, streamType) : undefined;
   if (stream === null) return errors.wrongType;
   const start = { definition, seq: 0, gaps: 0, needsScan: definition.isInitial };
-  // Readers of an earlier feed have missed the changes since it was dropped.
+  // A stream that has had entries may belong to a dropped feed with this name. Its readers have
+  // missed the changes since the drop, so the new feed begins with a gap.
   const dueGap = stream !== undefined && stream.lastId > idMin ? 'recreated' : '';
   feeds.replace([...feeds.all, startFeed(keyspace, start, dueGap)]);
   return okReply;
@@ -69,9 +71,10 @@ function startFeed(keyspace: Keyspace, start: RestoredFeed, dueGap: Received['du
   const received = { seq, numbers: {}, lastId: idMin, addedCount: 0, gaps, unscanned, dueGap };
   const scans = needsScan ? [{ slots, afterId: 0, lastId: keyspace.numbers.last }] : [];
   const outbox = new Outbox();
-  // An item without an effect, whose delivery writes the gap.
+  // Only a delivery writes the gap to the stream. This item has no effect of its own, but causes a
+  // delivery even if no key changes.
   if (dueGap !== '') outbox.append(scannedItem([], keyspace.stampMs));
-  // No other group has this slot now.
+  // The stream needs a unique name for each source. No other group owns this group's first slot.
   const progress = { source: `slot-${slots[0]?.[0]}`, scans, received, problem: '' };
   return { definition, outbox, progress, isOverflowing: false };
 }

@@ -1,6 +1,8 @@
 // Appends the items of a source to the stream of a feed, in the group that owns the stream's slot.
-// Items that have come before are dropped, so a source may send each as often as it has to.
+// A source is a group with an outbox for the feed. Items that the stream has already received are
+// dropped, so a source may send each item as often as it has to.
 
+import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { errorReply, errors, type Reply } from '../../resp/internal.js';
 import { slotOf } from '../base/slot.js';
@@ -13,7 +15,10 @@ import { makeId, nextId } from '../types/stream/stream-ids.js';
 import { withoutSlots } from './initial-scan.js';
 import { gapItem, packItem, unpackItem } from './items.js';
 
-/** It is final: while a feed is being created, the slot of its stream is locked. */
+/**
+ * A source that gets this reply drops the feed too. It cannot mean that the creation of the feed
+ * has yet to commit here: the slot of the stream is locked until then, which gives `notServed`.
+ */
 export const feedDropped = errorReply('NOFEED The feed was dropped');
 const notServed = errorReply('TRYAGAIN The slot of the stream is moving or locked');
 const itemsMissing = errorReply('ERR Earlier events of this group are missing');
@@ -25,7 +30,10 @@ const seqName = Buffer.from('seq');
 const gapName = Buffer.from('gap');
 const eventName = Buffer.from('event');
 
-/** Returns the number of the last item of this source that the stream has. */
+/**
+ * The arguments are the key of the stream, the id of the feed, the source, the number of the first
+ * item, and the items. Returns the number of the last item of this source that the stream has.
+ */
 export function deliver(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const [id, source, first] = args.slice(2, 5).map(String) as [string, string, string];
   const slot = slotOf(keyspace.db, args[1]!);
@@ -82,6 +90,8 @@ class EventWriter {
     this.seq = before.seq;
     this.#gaps = before.gaps;
     this.#unscanned = before.unscanned;
+    // Appending and trimming never lower these. If one has fallen since the last delivery, a client
+    // has deleted or replaced the stream, and readers may have missed events.
     const isReplaced = stream.lastId < before.lastId || stream.addedCount < before.addedCount;
     const reason = before.dueGap || (isReplaced ? 'stream-deleted' : '');
     if (reason !== '') this.#appendOwn(gapItem(reason, timeMs));
@@ -104,6 +114,7 @@ class EventWriter {
     }
     const [kind, subject, number] = texts.map(String) as [string, string, string];
     if (kind === 'after') return (this.#before.numbers[subject] ?? 0) >= Number(number);
+    // This is a `scanned` item. The one that covers the last slots ends the initial scan.
     if (this.#unscanned.length === 0) return true;
     this.#unscanned = withoutSlots(this.#unscanned, JSON.parse(subject) as SlotRange[]);
     if (this.#unscanned.length > 0) return true;
@@ -111,13 +122,17 @@ class EventWriter {
     return true;
   }
 
+  /** Appends an event that no source has sent. */
   #appendOwn(item: string): void {
     this.#append(unpackItem(Buffer.from(item, 'latin1')));
   }
 
   #append(texts: readonly Buffer[]): void {
     if (texts[1]!.equals(gapName)) this.#gaps++;
-    const fields = [seqName, Buffer.from(`${++this.seq}`, 'latin1'), ...texts];
-    this.#stream.add(nextId(this.#stream.lastId, this.#timeMs)!, fields);
+    this.seq++;
+    const fields = [seqName, Buffer.from(`${this.seq}`, 'latin1'), ...texts];
+    const id = nextId(this.#stream.lastId, this.#timeMs);
+    assert(id !== undefined, 'A stream below `exhaustedId` has enough ids for a delivery');
+    this.#stream.add(id, fields);
   }
 }

@@ -1,11 +1,13 @@
-// INITIAL: each group walks its keys by id, a slice per log record, and makes an event of each.
+// The initial scan of a feed with the option INITIAL. Each group walks through its keys in the
+// order of their ids, one step per log record, and makes an event for each key of the feed.
 //
 // Such an event has the present value and is ordered with the changes of its key, so it does not
 // matter whether clients write a key before or after its turn. Keys with higher ids than the walk's
 // last one were created later, and have had their events.
 
+import assert from 'node:assert/strict';
 import { rangesOf, type SlotRange, slotsIn } from '../base/slot-ranges.js';
-import type { Feed } from '../keyspace/group-state/feed-catalog.js';
+import type { Feed, InitialScan } from '../keyspace/group-state/feed-catalog.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 import { gapItem, isFilled, scannedItem } from './items.js';
 import { keyEventItem, typeName } from './key-event.js';
@@ -15,24 +17,36 @@ import { mayHaveValue, readValue } from './values.js';
 /** The scan leaves most of the outbox to the changes, which cannot wait. */
 const outboxShare = 1 / 32;
 
-/** Passing a key costs much less than reporting it. */
+/** The cost of skipping a key that the scan does not report. Reporting a key costs 1. */
 const passingCost = 1 / 8;
 
-/** A step looks at so many keys at most. */
+/** The largest number of keys that one step looks at. */
 export function passedKeysMax(): number {
   return feedLimits.scannedKeys / passingCost;
 }
 
-/** Slots that are being handed over may come back, or else the target scans them. */
+/**
+ * The scan pauses while slots are being handed over, because it is not yet known who has to scan
+ * them: this group if they come back, and otherwise the target of the move.
+ */
 export function canScan({ feeds, slotMoves }: Keyspace, feed: Feed): boolean {
   if (feed.progress.scans.length === 0 || slotMoves.outgoing.length > 0) return false;
   return !feed.isOverflowing && !isFilled(feeds, feed, outboxShare);
 }
 
-/** The keys that the next step reports at most, and the id at which it ends then. */
+function currentScanOf({ progress }: Feed): InitialScan {
+  const [scan] = progress.scans;
+  assert(scan !== undefined, 'Only a feed with an unfinished scan is scanned');
+  return scan;
+}
+
+/**
+ * The keys of the next step, and the id at which that step ends. `scanSome` ends the step earlier
+ * if their values are large.
+ */
 export function nextKeys(keyspace: Keyspace, feed: Feed): { entries: number[]; endId: number } {
   const { db } = feed.definition;
-  const { slots, afterId, lastId } = feed.progress.scans[0]!;
+  const { slots, afterId, lastId } = currentScanOf(feed);
   const keys = keyspace.databases.all[db]!;
   const isScanned = slotsIn(slots);
   const entries: number[] = [];
@@ -45,7 +59,10 @@ export function nextKeys(keyspace: Keyspace, feed: Feed): { entries: number[]; e
     const isWanted =
       isScanned[keys.slot(entry)] === 1 && keyspace.feeds.matching(db, name).includes(feed);
     if (isWanted) entries.push(entry);
-    left -= (isWanted ? 1 : passingCost) + (name.length >> 12);
+    const keyCost = isWanted ? 1 : passingCost;
+    // Each 4 KiB of a long name cost as much as a reported key.
+    const nameCost = name.length >> 12;
+    left -= keyCost + nameCost;
     if (left <= 0) endId = id;
     return left > 0;
   });
@@ -79,15 +96,20 @@ export function scanSome(keyspace: Keyspace, feed: Feed): void {
       after,
     });
     items.push(item);
-    leftBytes -= isRead && after === undefined ? feedLimits.valueBytes : item.length;
+    // A value may have been read up to the limit before it turned out to be too large.
+    const wasTooLarge = isRead && after === undefined;
+    leftBytes -= wasTooLarge ? feedLimits.valueBytes : item.length;
     if (leftBytes > 0) continue;
     afterId = keys.entries.id(entry);
     break;
   }
-  const [scan, ...later] = progress.scans;
-  const isDone = afterId >= scan!.lastId;
-  if (isDone) items.push(scannedItem(scan!.slots, timeMs));
-  keyspace.feeds.update(feed, { scans: isDone ? later : [{ ...scan!, afterId }, ...later] });
+  const scan = currentScanOf(feed);
+  const later = progress.scans.slice(1);
+  const isDone = afterId >= scan.lastId;
+  if (isDone) items.push(scannedItem(scan.slots, timeMs));
+  const scans = isDone ? later : [{ ...scan, afterId }, ...later];
+  keyspace.feeds.update(feed, { scans });
+  // Appending cannot be undone, so it comes after everything that may fail.
   for (const item of items) outbox.append(item);
 }
 

@@ -1,13 +1,23 @@
 // The items of an outbox: lists of texts as netstrings, as in the entries of a stream.
 //
-//   event set key a type string op create time 17…    becomes an entry, behind its `seq`
-//   after SOURCE NUMBER time 17…      later items wait until the stream has that item
-//   scanned [[0,99]] time 17…         all existing keys of these slots have been sent
+// There are three kinds:
+//
+//   event set key a type string op create time 17…
+//     Becomes an entry of the stream. The delivery puts the field `seq` in front.
+//   after SOURCE NUMBER time 17…
+//     The later items wait until the stream has received item NUMBER of the group named SOURCE.
+//   scanned [[0,99]] time 17…
+//     The initial scan has reported all existing keys of these slots.
 
 import { Buffer } from 'node:buffer';
 import type { SlotRange } from '../base/slot-ranges.js';
 import type { Feed, FeedCatalog } from '../keyspace/group-state/feed-catalog.js';
 import { feedLimits } from './limits.js';
+
+const digitZero = 0x30;
+const digitNine = 0x39;
+const colon = 0x3a;
+const comma = 0x2c;
 
 export function packItem(texts: readonly string[]): string {
   // Unlike concatenation, `join` gives a flat string, which does not keep its parts in memory.
@@ -18,14 +28,17 @@ export function netstring(text: string): string {
   return `${text.length}:${text},`;
 }
 
-/** Unlike `unpackTexts`, it ends whatever the bytes are. Throws if they are no netstrings. */
+/** Throws if the bytes are not netstrings. Unlike `unpackTexts`, it terminates for any input. */
 export function unpackItem(bytes: Buffer): Buffer[] {
   const texts: Buffer[] = [];
   for (let at = 0; at < bytes.length;) {
     let length = 0;
-    for (; bytes[at]! >= 0x30 && bytes[at]! <= 0x39; at++) length = 10 * length + bytes[at]! - 0x30;
+    while (bytes[at]! >= digitZero && bytes[at]! <= digitNine) {
+      length = 10 * length + bytes[at]! - digitZero;
+      at++;
+    }
     const end = at + 1 + length;
-    if (bytes[at] !== 0x3a || bytes[end] !== 0x2c) throw new Error('A feed item is malformed');
+    if (bytes[at] !== colon || bytes[end] !== comma) throw new Error('A feed item is malformed');
     texts.push(bytes.subarray(at + 1, end));
     at = end + 1;
   }
@@ -33,12 +46,13 @@ export function unpackItem(bytes: Buffer): Buffer[] {
 }
 
 export function timeOfItem(item: string): number {
-  const texts = unpackItem(Buffer.from(item, 'latin1')).map((text) =>
-    text.toString('latin1', 0, 20),
-  );
-  const at =
-    texts[0] === 'after' ? 3 : texts.findIndex((text, i) => i % 2 === 0 && text === 'time');
-  return Number(texts[at + 1]);
+  const parts = unpackItem(Buffer.from(item, 'latin1'));
+  // Values can be long, and the first 20 bytes are enough for a time.
+  const texts = parts.map((part) => part.toString('latin1', 0, 20));
+  if (texts[0] === 'after') return Number(texts[4]);
+  // The other kinds are pairs of name and value. A value, such as a key, may also be "time".
+  const nameAt = texts.findIndex((text, at) => at % 2 === 0 && text === 'time');
+  return Number(texts[nameAt + 1]);
 }
 
 export function gapItem(reason: string, timeMs: number): string {
@@ -73,13 +87,19 @@ export function isFilled(catalog: FeedCatalog, feed: Feed, share: number): boole
   return byteLength >= share * outboxLimit(catalog, feed);
 }
 
-/** Asked before each event. If it returns false, the event is lost. */
+/**
+ * To be called before each event. If it returns false, the event is lost. Once the outbox has been
+ * full, that goes for all events until `endOverflow`.
+ */
 export function takesEvent(catalog: FeedCatalog, feed: Feed): boolean {
   feed.isOverflowing ||= isFilled(catalog, feed, 1);
   return !feed.isOverflowing;
 }
 
-/** The gap follows the last lost change, so a reader that copies the keys then misses nothing. */
+/**
+ * Appends the gap for the lost events. It comes after the last lost change, not in place of the
+ * first. Otherwise a reader that copies the keys when it sees the gap could miss later losses.
+ */
 export function endOverflow(feed: Feed, timeMs: number): void {
   if (feed.isOverflowing) feed.outbox.append(gapItem('overflow', timeMs));
   feed.isOverflowing = false;

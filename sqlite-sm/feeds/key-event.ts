@@ -6,7 +6,7 @@ import type { Keyspace } from '../keyspace/keyspace.js';
 import type { Expiry } from '../memory/entries.js';
 import { packItem } from './items.js';
 import { feedLimits } from './limits.js';
-import { type Value, valueBytes } from './values.js';
+import { type Fields, type Value, valueBytes } from './values.js';
 
 export interface KeyEventFacts {
   readonly key: string;
@@ -16,7 +16,7 @@ export interface KeyEventFacts {
   readonly expiry: Expiry;
   /** The values have only the changed fields of a hash. */
   readonly isPartial: boolean;
-  /** Null if the key did not exist then. */
+  /** Each is null if the key did not exist at that time, and undefined if it is left out. */
   readonly before: Value | null;
   readonly after: Value | null;
 }
@@ -34,8 +34,14 @@ export function keyEventItem(
   if (expiry !== null) texts.push('expires', `${expiry}`);
   if (isPartial && (wantsOld || wantsNew)) texts.push('partial', '1');
   const omitted: string[] = [];
-  if (wantsOld && !addValue(texts, 'old', before)) omitted.push('old');
-  if (wantsNew && !addValue(texts, 'new', after)) omitted.push('new');
+  if (wantsOld) {
+    if (before === undefined) omitted.push('old');
+    else addValue(texts, 'old', before);
+  }
+  if (wantsNew) {
+    if (after === undefined) omitted.push('new');
+    else addValue(texts, 'new', after);
+  }
   if (omitted.length > 0) texts.push('omitted', omitted.join());
   return packItem(texts);
 }
@@ -46,8 +52,7 @@ export function withoutLongValues(facts: KeyEventFacts): KeyEventFacts {
   return { ...facts, before: ifShort(facts.before), after: ifShort(facts.after) };
 }
 
-/** Returns false if the value is left out. */
-function addValue(texts: string[], side: 'old' | 'new', value: Value | null): boolean {
+function addValue(texts: string[], side: 'old' | 'new', value: string | Fields | null): void {
   if (typeof value === 'string') texts.push(side, value);
   else if (value) {
     for (const [name, text] of value) {
@@ -55,5 +60,4 @@ function addValue(texts: string[], side: 'old' | 'new', value: Value | null): bo
       else if (side === 'new') texts.push(`removed:${name}`, '');
     }
   }
-  return value !== undefined;
 }

@@ -1,5 +1,6 @@
-// The limits of change feeds. Applying depends on them, so a change needs an apply version. Only
-// tests change them at run time.
+// The limits of change feeds. They affect the replicated state: replicas with different limits
+// would make different events from the same log. So changing a limit needs a new apply version.
+// Only tests change them at run time.
 
 const KiB = 1024;
 const MiB = 1024 * KiB;
@@ -8,17 +9,20 @@ export const feedLimits = {
   feeds: 128,
   /** A longer value is left out of its event. */
   valueBytes: 64 * KiB,
-  /** The same while the outbox is nearly full. */
+  /** Takes the place of `valueBytes` for the events of changes while the outbox is nearly full. */
   shortValueBytes: KiB,
-  /** Only a script can make a longer key. It gives a gap. */
+  /** Only a script can make a longer key. The feed reports a gap instead of an event for it. */
   keyBytes: 64 * KiB,
-  /** Each field of a hash counts as this much more, which limits their number. */
+  /**
+   * Added to the size of each field of a hash, so that tiny fields cannot be unlimited in number.
+   */
   fieldBytes: 64,
-  /** Of one feed in one group. See `outboxLimit`. */
+  /** The bounds for the outbox of one feed in one group. See `outboxLimit`. */
   outboxBytes: 32 * MiB,
   outboxBytesMin: 256 * KiB,
+  /** The space that the outboxes of one group share. */
   allOutboxBytes: 128 * MiB,
-  /** What is noted about the changes of one record. Feeds that need more get a gap. */
+  /** The memory for noting the changes of one record. Feeds whose changes do not fit get a gap. */
   recordBytes: 64 * MiB,
   /** The values that are read for the events of one record. Further ones are left out. */
   recordValueBytes: 16 * MiB,

@@ -34,7 +34,7 @@ export class MachineFeeds {
     this.#state = state;
   }
 
-  /** The owner only reads them. */
+  /** The feeds are replicated state, so the caller must not change them. */
   get all(): readonly Feed[] {
     return this.#state.keyspace.feeds.all;
   }
@@ -43,11 +43,15 @@ export class MachineFeeds {
     return feedStatuses(this.#state.keyspace);
   }
 
+  /** Whether any feed reports the changes of this key. */
   reports({ db, name }: NamedKey): boolean {
     return this.#state.keyspace.feeds.matching(db, name).length > 0;
   }
 
-  /** A group without slots does not hear of a drop, so it reports only feeds with a backlog. */
+  /**
+   * A group without slots takes no part in dropping a feed, so it may still have feeds that no
+   * longer exist. Such a group reports only the feeds that have a backlog.
+   */
   statisticsAt(nowMs: number): FeedReport[] {
     const { ownedSlots } = this.#state.keyspace;
     return this.statuses
@@ -55,7 +59,7 @@ export class MachineFeeds {
       .map((status) => feedReportOf(status, nowMs));
   }
 
-  /** The share of its outbox that is in use. */
+  /** The share of the feed's outbox that is in use. */
   fillOf(feed: Feed): number {
     return feed.outbox.byteLength / outboxLimit(this.#state.keyspace.feeds, feed);
   }
@@ -80,7 +84,7 @@ export class MachineFeeds {
     return this.mayRefuse ? refusalOfKeys(this.#state.keyspace.feeds, keys) : undefined;
   }
 
-  /** For the target of slots that were handed over. */
+  /** The state of the feeds that goes to the target group after these slots were handed over. */
   pack(slots: readonly SlotRange[]): Buffer {
     return packFeeds(this.#state.keyspace, slots);
   }

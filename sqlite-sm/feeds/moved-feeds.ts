@@ -1,6 +1,7 @@
 // What goes with slots to another group: the definitions, the rest of the initial scans, what a
 // moved stream has received, and the last item that the target's events have to wait for.
 
+import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { hash } from 'node:crypto';
 import { type SlotRange, slotsIn } from '../base/slot-ranges.js';
@@ -22,24 +23,31 @@ interface MovedFeed {
   readonly received: Received;
 }
 
-/** A gap in the events of these slots has to precede the target's events. */
+/**
+ * Appends the gap of each overflowing feed now. The target's events wait only for the items that
+ * exist at the hand-over, so they could overtake a gap that is appended later.
+ */
 export function onHandOver({ feeds, stampMs }: Keyspace): void {
   for (const feed of feeds.all) endOverflow(feed, stampMs);
 }
 
-/** After the hand-over of these slots. */
+/** Called in the source group after it has handed over these slots. `takeFeeds` gets the result. */
 export function packFeeds({ feeds }: Keyspace, slots: readonly SlotRange[]): Buffer {
   const moved = feeds.all.map(({ definition, progress, outbox }): MovedFeed => {
     const { source, scans, received } = progress;
     const pending = scans.flatMap((scan) => scan.slots);
-    const unscanned = withoutSlots(slots, withoutSlots(slots, pending));
+    const scanned = withoutSlots(slots, pending);
+    const unscanned = withoutSlots(slots, scanned);
     const lastNumber = outbox.count > 0 ? outbox.last : 0;
     return { definition, source, lastNumber, unscanned, received };
   });
   return Buffer.from(JSON.stringify(moved));
 }
 
-/** The last step of finishing a move, because appended items cannot be undone. */
+/**
+ * Called in the target group. It must be the last step of finishing a move: it appends items to
+ * outboxes, which could not be undone if a later step failed.
+ */
 export function takeFeeds(
   keyspace: Keyspace,
   move: IncomingMove,
@@ -49,25 +57,32 @@ export function takeFeeds(
   const given = JSON.parse(String(packed ?? '[]')) as MovedFeed[];
   if (given.length + feeds.all.length === 0) return;
   const isMoved = slotsIn(move.slots);
+  // Identifies this move, in the same way on all replicas.
   const occasion = `${move.slots[0]} ${move.number} ${numbers.last} ${stampMs}`;
   feeds.replace(given.map((moved) => feeds.find(moved.definition.id) ?? newFeed(moved, occasion)));
   for (const [at, { definition, source, lastNumber, unscanned, received }] of given.entries()) {
-    const feed = feeds.all[at]!;
+    const feed = feeds.all[at];
+    assert(feed !== undefined, 'The catalog has one feed for each moved feed, in the same order');
     if (isMoved[streamSlotOf(definition)] === 1) feeds.update(feed, { received });
-    // The keys have got their ids since the move began.
+    // The moved keys got new ids in this group, all of which were drawn after the move's number.
     const scan = { slots: unscanned, afterId: move.number, lastId: numbers.last };
     if (unscanned.length > 0) feeds.update(feed, { scans: [...feed.progress.scans, scan] });
     if (lastNumber > 0) feed.outbox.append(afterItem(source, lastNumber, stampMs));
   }
 }
 
+/**
+ * For a feed that this group does not have yet. Its items are numbered from 1, so it needs a source
+ * name that the stream has never seen. Otherwise the stream would drop them as repeats.
+ */
 function newFeed({ definition, source, received }: MovedFeed, occasion: string): Feed {
-  const own = `move-${hash('sha256', `${source} ${occasion}`).slice(0, 16)}`;
-  const progress = { source: own, scans: [], received, problem: '' };
+  const digest = hash('sha256', `${source} ${occasion}`);
+  const ownSource = `move-${digest.slice(0, 16)}`;
+  const progress = { source: ownSource, scans: [], received, problem: '' };
   return { definition, outbox: new Outbox(), progress, isOverflowing: false };
 }
 
-/** Another group has taken these slots, and scans them if this one has not. */
+/** Removes slots from this group's initial scans. The group that has taken them scans them. */
 export function leaveSlots({ feeds }: Keyspace, slots: readonly SlotRange[]): void {
   for (const feed of feeds.all) {
     const scans = feed.progress.scans

@@ -17,7 +17,10 @@ export function isRefusing(catalog: FeedCatalog, feed: Feed): boolean {
   return feed.definition.refusesWrites && isFilled(catalog, feed, 1 / 2);
 }
 
-/** Deletes may be needed to free the memory that the stream lacks. */
+/**
+ * Deletes are never refused. The feed may be stuck because the group of its stream is out of
+ * memory, and deleting keys is then the way to free some.
+ */
 export function isRefusableWrite({ isWrite, name }: Command): boolean {
   return isWrite && name !== 'del' && name !== 'unlink';
 }

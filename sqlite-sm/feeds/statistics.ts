@@ -1,4 +1,5 @@
-// The figures of change feeds for monitoring. Other servers get them, so fields are only added.
+// The figures of change feeds for monitoring. They are sent to other servers, which may run another
+// release, so fields may be added but not removed or reordered.
 
 import type { FeedStatus } from './status.js';
 
@@ -25,7 +26,7 @@ export interface FeedReport extends FeedStatistics {
   readonly id: string;
   readonly db: number;
   readonly name: string;
-  /** Empty unless it is stuck. */
+  /** Empty unless the feed is stuck. */
   readonly problem: string;
   /** Only the group that has the stream counts events and gaps. */
   readonly hasStream: boolean;
@@ -55,11 +56,15 @@ export function sumOverFeeds(feeds: readonly FeedStatistics[]): FeedStatistics {
   return merge(feeds, ['lagMs']);
 }
 
-/** Every group has every feed, so numbers of feeds are not added. */
+/**
+ * Every group has every feed, so numbers of feeds take the maximum: a sum would count a feed
+ * repeatedly.
+ */
 export function sumFeedsOverGroups(groups: readonly FeedStatistics[]): FeedStatistics {
   return merge(groups, ['lagMs', 'feedCount', 'stuckCount', 'refusingCount', 'overflowingCount']);
 }
 
+/** Takes the maximum of the figures that are named in `maxima`, and the sum of the others. */
 function merge(parts: readonly FeedStatistics[], maxima: readonly Name[]): FeedStatistics {
   const all = { ...noFeedStatistics };
   for (const part of parts) {

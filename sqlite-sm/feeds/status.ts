@@ -27,11 +27,12 @@ export function feedStatuses(keyspace: Keyspace): FeedStatus[] {
     const { definition, outbox, isOverflowing, progress } = feed;
     const { seq, gaps, unscanned } = progress.received;
     const stream = { seq, gaps, isScanning: unscanned.length > 0 };
+    const oldestItem = outbox.at(outbox.first);
     return {
       definition,
       backlog: outbox.count,
       backlogBytes: outbox.byteLength,
-      ...(outbox.count > 0 && { oldestMs: timeOfItem(outbox.at(outbox.first)!) }),
+      ...(oldestItem !== undefined && { oldestMs: timeOfItem(oldestItem) }),
       isOverflowing,
       isRefusing: isRefusing(keyspace.feeds, feed),
       problem: progress.problem,

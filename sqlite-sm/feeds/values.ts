@@ -1,6 +1,10 @@
-// Reads the value of a key for an event. No result depends on its layout in memory or on the time:
-// fields that are due count until they are deleted, which has an event of its own.
+// Reads the value of a key for an event.
+//
+// All replicas must make the same event, so no result depends on the value's layout in memory or on
+// the time. An expired field of a hash is included until it is deleted, and that deletion has an
+// event of its own.
 
+import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { codeOf, stringType } from '../base/type-codes.js';
 import type { Collection } from '../keyspace/containers/collection-type.js';
@@ -13,7 +17,7 @@ import { feedLimits } from './limits.js';
 /** Null for a field that does not exist. */
 export type Fields = ReadonlyMap<string, string | null>;
 
-/** Latin1. Undefined if it is too large, or of a type whose values events do not have. */
+/** Texts are latin1. Undefined if the value is too large, or events omit values of its type. */
 export type Value = string | Fields | undefined;
 
 export function isHash(storedType: number): boolean {
@@ -38,7 +42,10 @@ export function valueBytes(value: Value): number {
   return sum;
 }
 
-/** For a hash, `earlier` takes the place of the present fields with these names. */
+/**
+ * `earlier` has the old values of the changed fields of a hash. They take the place of the present
+ * ones, so that the result is the hash as it was before these changes.
+ */
 export function readValue(keyspace: Keyspace, keys: Keys, entry: number, earlier?: Fields): Value {
   if (!mayHaveValue(keys, entry)) return undefined;
   const type = keys.type(entry);
@@ -63,8 +70,9 @@ function allFields(hash: Hash, earlier: Fields = new Map()): Value {
   hash.walk(Number.NEGATIVE_INFINITY, ({ name, value }) => {
     const text = latin1(name.subarray(0, feedLimits.valueBytes));
     if (earlier.has(text)) return true;
-    leftBytes -= fieldBytes(name, value!);
-    if (leftBytes >= 0) fields.set(text, latin1(value!));
+    assert(value !== undefined, 'Each field of a hash has a value');
+    leftBytes -= fieldBytes(name, value);
+    if (leftBytes >= 0) fields.set(text, latin1(value));
     return leftBytes >= 0;
   });
   return leftBytes >= 0 ? fields : undefined;

@@ -1,8 +1,9 @@
 // Predicts from their keys which cold data commands are going to read. A wrong prediction costs
 // time, but changes no result.
 //
-// A prediction reads nothing, so the long value of a cold key is predicted only once the key is
-// loaded. The check for a refusal may read the beginning of a search in a long cold list.
+// A prediction reads nothing from the disk. So for a key whose name has left memory it gives only
+// the key's row, and a long value is found by another prediction after that row is loaded. Only the
+// check for a refusal may read: it tries the beginning of a search in a long cold list.
 
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
@@ -49,17 +50,17 @@ export class ColdForecast {
     return this.#keyspace().databases.hasColdNames;
   }
 
-  /** False if `refusalOfTransaction` refuses none. */
+  /** If this is false, `refusalOfTransaction` refuses nothing, and need not be called. */
   get mayRefuseTransactions(): boolean {
     return hasColdLimits(this.#keyspace());
   }
 
-  /** False if `refusalOf` refuses no write but those of `searchCommandNames`. */
+  /** If this is false, the only writes that `refusalOf` can refuse are `searchCommandNames`. */
   get mayRefuse(): boolean {
     return this.#keyspace().databases.all.some(({ large }) => large.pagedCount > 0);
   }
 
-  /** As in cold-limit.ts. The number of the arguments must fit the command. */
+  /** The error for a command that would read too much (cold-limit.ts). Its arity must be valid. */
   refusalOf(command: Command, db: number, args: readonly Buffer[]): ErrorReply | undefined {
     return refusalOfColdCommand(this.#keyspace(), command, db, args, this);
   }
@@ -97,12 +98,18 @@ export class ColdForecast {
       const decoded = decodeRecord(records, offset);
       offset = decoded.end;
       const record = decoded.kind === numberedKind ? decoded.record : decoded;
-      for (const { db, name, condition } of record.kind === transactionKind ? record.watched : []) {
-        found.addAll(coldKeysNamed(this.#keyspace().databases.all[db]!, [name]));
-        if (condition?.value.length)
-          this.#addCommand(found, db, [Buffer.from('get'), name], stampMs);
+      if (record.kind !== transactionKind) {
+        this.#addCommand(found, record.db, record.args, stampMs);
+        continue;
       }
-      for (const { db, args } of record.kind === transactionKind ? record.commands : [record]) {
+      for (const { db, name, condition } of record.watched) {
+        found.addAll(coldKeysNamed(this.#keyspace().databases.all[db]!, [name]));
+        // Checking a condition on the value reads the same data as a GET.
+        if (condition?.value.length) {
+          this.#addCommand(found, db, [Buffer.from('get'), name], stampMs);
+        }
+      }
+      for (const { db, args } of record.commands) {
         this.#addCommand(found, db, args, stampMs);
       }
     }
@@ -119,8 +126,9 @@ export class ColdForecast {
     if (ignoringValues.has(command.name)) return;
     const args = plainArguments(given);
     if (command.name === 'set' && !args.slice(3).some(comparesOrReturns)) return;
-    for (const part of this.#twoPhaseParts(command.name, args))
+    for (const part of this.#twoPhaseParts(command.name, args)) {
       this.#addRecords(found, part, stampMs);
+    }
     const keys = this.#keyspace().databases.all[db]!;
     if (keys.coldBytes === 0) return;
     const names = commandKeys(command, args);
@@ -130,7 +138,8 @@ export class ColdForecast {
       if (entry >= 0) found.addAll(this.#ofKey(keys, entry, args, name));
     }
     if (keys.large.pagedCount === 0) return;
-    found.addAll(ColdOperands.of(this.#keyspace(), db, command.name, names)?.coldData() ?? []);
+    const operands = ColdOperands.of(this.#keyspace(), db, command.name, names);
+    if (operands !== undefined) found.addAll(operands.coldData());
   }
 
   #coldKeysOf(command: Command, db: number, given: readonly Buffer[], stampMs: number): ColdData[] {
@@ -138,7 +147,10 @@ export class ColdForecast {
     const keys = keyspace.databases.all[db]!;
     const { name } = command;
     const isInternal = name.startsWith('holt|');
-    if (isInternal ? !this.hasColdKeys : keys.paging.cold.count === 0) return [];
+    // An internal command, such as active expiry, can use keys that it does not name, in any
+    // database.
+    const mayMeetColdKeys = isInternal ? this.hasColdKeys : keys.paging.cold.count !== 0;
+    if (!mayMeetColdKeys) return [];
     const args = plainArguments(given);
     const named = coldKeysNamed(keys, commandKeys(command, args));
     return isInternal ? [...named, ...coldKeysOf(keyspace, { name, db, args, stampMs })] : named;
@@ -166,19 +178,21 @@ export class ColdForecast {
     return predict(this.#keyspace().collections.at(keys, entry), args, name);
   }
 
-  /** The dry run follows the prepare entry, and the commit entry executes the same commands. */
+  /**
+   * The records that a two-phase commit executes in this group. They run twice: as a dry run after
+   * the prepare entry (`holt|hold`), and with effect in the commit entry (`holt|release`).
+   */
   #twoPhaseParts(name: string, args: readonly Buffer[]): readonly Buffer[] {
     if (name === 'holt|hold') return readHold(args[1]!).parts;
     if (name !== 'holt|release') return [];
-    return this.#keyspace().twoPhase.find(readRelease(args[1]!).lock)?.parts ?? [];
+    const { lock } = readRelease(args[1]!);
+    return this.#keyspace().twoPhase.find(lock)?.parts ?? [];
   }
 }
 
 function coldKeysNamed(keys: Keys, names: readonly Buffer[]): ColdData[] {
-  return keys.paging.dataOf(
-    names.flatMap((name) => keys.coldIdsOfName(name)),
-    'named',
-  );
+  const ids = names.flatMap((name) => keys.coldIdsOfName(name));
+  return keys.paging.dataOf(ids, 'named');
 }
 
 function collect(add: (found: ColdSet) => void): readonly ColdData[] {
@@ -192,7 +206,7 @@ function collect(add: (found: ColdSet) => void): readonly ColdData[] {
   }
 }
 
-/** GET, IFEQ, IFDNE and so on. */
+/** Whether this option of SET needs the old value, as GET, IFEQ and IFDNE do. */
 function comparesOrReturns(option: Buffer): boolean {
   return /^(ge|if)/i.test(option.toString('latin1', 0, 2));
 }

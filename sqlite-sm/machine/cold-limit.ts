@@ -2,7 +2,11 @@
 // long.
 //
 // The answer depends on what this replica has in memory. So it is given only for a read outside the
-// log, and by the leader before it logs a command. A logged command always completes.
+// log, and by the leader before it logs a command. A logged command always completes: if one
+// replica refused it and another did not, their states would diverge.
+//
+// How far a search in a list goes, such as that of LREM, cannot be told from its arguments. So the
+// beginning of the search is run to see whether it ends soon. That is called a trial.
 
 import type { Buffer } from 'node:buffer';
 import { type ErrorReply, errorReply } from '../../resp/internal.js';
@@ -25,11 +29,11 @@ const MiB = 1024 * 1024;
 
 /** Only tests change them. */
 export const coldLimits = {
-  /** As `CollectionDefinition.coldReads` counts them: a few seconds. */
+  /** Scattered reads, as `CollectionDefinition.coldReads` counts them. These take a few seconds. */
   reads: 65_536,
-  /** A list with up to so many cold bytes is searched in a few seconds. */
+  /** A list with up to this many cold bytes is searched in a few seconds, and needs no trial. */
   searchedBytes: 256 * MiB,
-  /** In a longer one, a search must end within this distance. The leader waits for the trial. */
+  /** In a longer list, a search must end within this many bytes. The trial blocks the leader. */
   triedBytes: 8 * MiB,
 };
 
@@ -56,7 +60,7 @@ const searchTooLong = errorReply(
     'an element by its index',
 );
 
-/** False if no command or transaction is refused. */
+/** If this is false, no command or transaction can be refused. */
 export function hasColdLimits({ databases }: Keyspace): boolean {
   return databases.hasColdNames || databases.all.some(mayHaveLongColdList);
 }
@@ -71,7 +75,8 @@ export function refusalOfColdCommand(
 ): ErrorReply | undefined {
   if (triedBytesOf(keyspace, command, db, args, tally) === Infinity) return searchTooLong;
   let reads = coldReadsOf(keyspace, command, db, args);
-  // Only its own connection waits for the keys of a read.
+  // The cold keys of a read do not count: only its own connection waits while they are fetched. A
+  // write holds up the whole group, but can name too many keys only if it has that many arguments.
   if (command.isWrite && args.length > coldLimits.reads) {
     reads += coldKeysAmong(keyspace, command, db, args);
   }
@@ -92,7 +97,8 @@ export function refusalOfColdTransaction(
     if (command === undefined || !arityFits(command, args.length)) continue;
     const triedBytes = triedBytesOf(keyspace, command, db, args, tally);
     if (triedBytes === Infinity) return searchTooLong;
-    // Otherwise the trials of thousands of searches would block the leader.
+    // Trials count as reads. Otherwise a transaction with thousands of searches, each within the
+    // limit, would block the leader with its trials.
     reads += triedBytes / inOneRead.bytes;
     reads += coldReadsOf(keyspace, command, db, args) + coldKeysAmong(keyspace, command, db, args);
     if (reads > coldLimits.reads) return tooManyReads;
@@ -104,7 +110,10 @@ function mayHaveLongColdList({ large }: Keys): boolean {
   return large.coldBytes > coldLimits.searchedBytes;
 }
 
-/** As `CollectionDefinition.searchedBytes`, but 0 unless much of the list is cold. */
+/**
+ * Runs the trial of a search. Returns the bytes that it has passed, or infinity if the search goes
+ * too far. Returns 0 if no trial is needed.
+ */
 function triedBytesOf(
   keyspace: Keyspace,
   command: Command,
@@ -128,12 +137,15 @@ function triedBytesOf(
     return bytes;
   } catch (thrown) {
     if (thrown instanceof ColdMiss) throw thrown;
-    // The command meets the same damage, and reports it.
+    // The data is damaged. The command will meet the same damage when it runs, and report it.
     return 0;
   }
 }
 
-/** Even DEL has to read the row of such a key. */
+/**
+ * Counts the keys of a command whose names have left memory. Even DEL has to read the row of such a
+ * key. Returns 0 if the whole database has too few of them to exceed the limit.
+ */
 function coldKeysAmong(
   keyspace: Keyspace,
   command: Command,
@@ -149,6 +161,7 @@ function coldKeysAmong(
   return count;
 }
 
+/** The estimated number of scattered reads for the members of collections, or for KEYS. */
 function coldReadsOf(
   keyspace: Keyspace,
   command: Command,

@@ -1,6 +1,7 @@
 // Predicts which cold members an intersection or a difference reads. Such a command walks through
-// one of its operands, and looks each member up in the others. So the type of a single key cannot
-// tell, as it does for other commands (types/shared/cold-members.ts).
+// one of its operands, and looks each member up in the others. So its reads depend on all operands
+// together, and cannot be predicted key by key as for other commands
+// (types/shared/cold-members.ts).
 
 import { Buffer } from 'node:buffer';
 import type { ColdData } from '../base/cold-data.js';
@@ -22,7 +23,8 @@ export class ColdOperands {
 
   /**
    * Undefined for other commands, and if the operand to walk through is missing or has left memory
-   * as a whole. It is small then, and is fetched before the command is examined again.
+   * as a whole. Only small collections leave memory as a whole, and such an operand is fetched
+   * before the command is examined again.
    */
   static of(keyspace: Keyspace, db: number, commandName: string, keyNames: readonly Buffer[]) {
     const { operation, form } = comparing.exec(commandName)?.groups ?? {};
@@ -31,16 +33,19 @@ export class ColdOperands {
     const names = form === 'store' ? keyNames.slice(1) : keyNames;
     const entries = new Set(names.map((name) => keys.findInMemory(name)));
     const operands = [...entries].map((entry) => {
-      if (entry < 0 || keys.type(entry) === stringType || keys.blocks.isCold(entry))
-        return undefined;
+      if (entry < 0 || keys.type(entry) === stringType) return undefined;
+      if (keys.blocks.isCold(entry)) return undefined;
       const hasMembers = collectionDefinitionOf(keys.type(entry)).coldReads !== undefined;
       return hasMembers ? keyspace.collections.at(keys, entry) : undefined;
     });
     const present = operands.filter((each) => each !== undefined);
+    // An intersection walks through its smallest operand, and a difference through its first.
     if (operation === 'inter') {
       if (present.length < operands.length) return undefined;
       present.sort((a, b) => a.count - b.count);
-    } else if (operands[0] === undefined) return undefined;
+    } else if (operands[0] === undefined) {
+      return undefined;
+    }
     const [walked, ...others] = present;
     return walked && new ColdOperands(keyspace, walked, others);
   }
@@ -53,7 +58,10 @@ export class ColdOperands {
       .filter((large) => large instanceof PagedElements);
   }
 
-  /** As `CollectionDefinition.coldReads`, if the others have all the members that are looked up. */
+  /**
+   * The estimated number of scattered reads, as `CollectionDefinition.coldReads` counts them. It
+   * assumes that the other operands have all the members that are looked up.
+   */
   get reads(): number {
     const { count, data } = this.#walked;
     const lookups = this.#searched.reduce((sum, each) => sum + coldAmong(each, count), 0);
@@ -68,10 +76,14 @@ export class ColdOperands {
     if (large instanceof PagedElements) yield* large.pages.adjacent(-Infinity, Infinity);
     if (!this.#isPredictable || this.#searched.length === 0) return;
     const names: Buffer[] = [];
-    // This may run between two commands of a transaction, which must not pay for it.
-    this.#keyspace.budget.free(() =>
-      this.#walked.walk(-Infinity, ({ name }) => names.push(Buffer.from(name)) > 0),
-    );
+    // This may run between two commands of a transaction. Its work budget must not be charged,
+    // because replicas with other data in memory do not make the same prediction.
+    this.#keyspace.budget.free(() => {
+      this.#walked.walk(-Infinity, ({ name }) => {
+        names.push(Buffer.from(name));
+        return true;
+      });
+    });
     for (const each of this.#searched) yield* each.coldDataOf(names);
   }
 

@@ -25,8 +25,9 @@ export class ColdCounts {
   onRead(byteLength: number, ms: number): void {
     this.add('readBytes', byteLength);
     this.add('readMs', ms);
-    const bucket = coldReadBoundsMs.findIndex((bound) => ms <= bound);
-    this.#own[firstBucket + (bucket < 0 ? coldReadBoundsMs.length : bucket)]! += 1;
+    const bounded = coldReadBoundsMs.findIndex((bound) => ms <= bound);
+    const bucket = bounded < 0 ? coldReadBoundsMs.length : bounded;
+    this.#own[firstBucket + bucket]! += 1;
   }
 
   total(name: keyof typeof columns): number {

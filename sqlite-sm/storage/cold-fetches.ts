@@ -3,6 +3,7 @@
 // Callers limit how much they fetch at a time. After `done` they look at the state again, because
 // their data may have changed, or may still be cold.
 
+import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
 import { ChurnMap } from '../base/churn-map.js';
 import type { ColdData } from '../base/cold-data.js';
@@ -15,7 +16,10 @@ export interface ColdFetchesOptions {
   readonly clock: MachineClock;
   readonly timers: MachineTimers;
   readonly counts: ColdCounts;
-  /** Another object after each flush, which deletes rows without touching their keys. */
+  /**
+   * Returns another object after each flush. A flush deletes rows without touching their keys, so
+   * only this shows that a fetch from before it must not be brought into memory.
+   */
   readonly databases: () => object;
   readonly isMidEntry: () => boolean;
   /** Memory has grown, or pinned data can be evicted again. */
@@ -33,9 +37,15 @@ interface Fetch {
 }
 
 const sliceMs = 2;
-/** The disk hangs if it has answered nothing for so many checks. A busy event loop skips checks. */
+/**
+ * The disk counts as stalled if it has answered nothing for this many checks. Checks are counted
+ * instead of time, so that a blocked event loop is not taken for a stalled disk.
+ */
 const silentChecksMax = 10;
-/** Then it gets another chance, because all reads that could show its recovery may be cancelled. */
+/**
+ * After this many further checks, the disk is tried again. Its fetches were cancelled, so there may
+ * be no read left whose answer would show that it has recovered.
+ */
 const stalledChecksMax = 5;
 const checkMs = 1000;
 
@@ -46,7 +56,10 @@ export class ColdFetches {
   #steps: (() => void)[] = [];
   #isScheduled = false;
   #isRunningSteps = false;
-  /** Counting the memory takes longer than a small read, so it is done once for many. */
+  /**
+   * Data was unpinned since the last `onMemoryChange`. That call counts the memory, which takes
+   * longer than a small read, so one call covers many releases.
+   */
   #hasReleased = false;
   #failure: Error | undefined;
   #silentChecks = 0;
@@ -76,11 +89,14 @@ export class ColdFetches {
       this.#steps.push(() => this.#keep(fetch, wanted[at]!, bytes));
       if (this.#steps.length === 1) this.goOn();
     };
-    const cancel = disk.fetchRows!({ wanted, isUrgent, onRows });
+    assert(disk.fetchRows !== undefined, 'Data is fetched only from a disk that can fetch rows');
+    const cancel = disk.fetchRows({ wanted, isUrgent, onRows });
     let isReleased = false;
     const fetch: Fetch = {
       databases: databases(),
-      done: () => isReleased || done(),
+      done: () => {
+        if (!isReleased) done();
+      },
       cancel,
       left: wanted.length,
     };
@@ -90,7 +106,8 @@ export class ColdFetches {
     return () => {
       if (isReleased) return;
       isReleased = true;
-      if (this.#running.delete(fetch)) cancel();
+      const wasRunning = this.#running.delete(fetch);
+      if (wasRunning) cancel();
       for (const data of wanted) data.unpin();
       this.#hasReleased = true;
       this.#schedule();
@@ -105,7 +122,9 @@ export class ColdFetches {
     this.#isRunningSteps = true;
     try {
       while (this.#steps.length > 0 && !isMidEntry()) {
-        this.#steps.shift()!();
+        const step = this.#steps.shift();
+        assert(step !== undefined, 'A list that is not empty has a first step');
+        step();
         if (clock.monotonicMs() >= endMs) break;
       }
     } finally {
@@ -133,7 +152,8 @@ export class ColdFetches {
   }
 
   #keep(fetch: Fetch, data: ColdData, bytes: Buffer): void {
-    // Without its pin, the data may have changed and been evicted again.
+    // A fetch that has ended may have lost its pins. The data may then have changed and been
+    // evicted again, and these bytes would bring back the old value.
     if (!this.#running.has(fetch)) return;
     try {
       if (fetch.databases === this.#options.databases()) data.keep(bytes);
@@ -141,7 +161,8 @@ export class ColdFetches {
       if (error !== this.#failure) this.fail(error);
       return;
     }
-    if (--fetch.left > 0) return;
+    fetch.left -= 1;
+    if (fetch.left > 0) return;
     this.#running.delete(fetch);
     fetch.done();
   }
@@ -169,7 +190,7 @@ export class ColdFetches {
       this.#cancelCheck = undefined;
       if (this.#silentChecks >= silentChecksMax + stalledChecksMax) this.#silentChecks = 0;
       if (this.#running.size === 0 && !this.isStalled) return;
-      // Otherwise answers have come, and wait for a long entry.
+      // Waiting steps mean that the disk has answered, and that a long entry holds them up.
       if (this.#steps.length === 0) this.#silentChecks += 1;
       this.#checkLater();
       if (this.isStalled) for (const fetch of this.#running.keys()) this.#giveUp(fetch);

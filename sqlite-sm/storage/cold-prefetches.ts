@@ -1,14 +1,15 @@
 // Fetches data that a client is likely to read next, while it still handles its last reply.
 
+import assert from 'node:assert/strict';
 import { type ColdData, coldByteLength, type ElementRange, isKeyIds } from '../base/cold-data.js';
 import type { ColdFetches } from './cold-fetches.js';
 import { seekNumber } from './disk/element-pack.js';
 
-/** For all clients of a replica. Beyond it, data is fetched when a read needs it. */
+/** The limit for all running prefetches of a replica. More is fetched only when a read needs it. */
 const bytesMax = 8 * 1024 * 1024;
-/** Checking more at once would delay other clients. */
+/** A merged read is checked and kept in one step. A larger one would delay other clients. */
 const mergedBytesMax = 512 * 1024;
-/** So many rows between two pieces may be read in vain. */
+/** Two pieces are merged if at most this many rows lie between them, which are read in vain. */
 const gapMax = 16;
 
 /** The callbacks for the end of a prefetch. */
@@ -47,17 +48,29 @@ export class ColdPrefetches {
 
   /** As `ColdFetches.start`, but waits for data that is under way instead of reading it twice. */
   join(wanted: readonly ColdData[], done: () => void): () => void {
-    const joined = wanted.filter((data) => this.#running.has(data));
-    const rest = wanted.filter((data) => !this.#running.has(data));
-    const prefetches = new Set(joined.map((data) => this.#running.get(data)!));
-    let left = prefetches.size + Math.min(1, rest.length);
+    const joined: ColdData[] = [];
+    const rest: ColdData[] = [];
+    const prefetches = new Set<Waiters>();
+    for (const data of wanted) {
+      const waiters = this.#running.get(data);
+      if (waiters === undefined) {
+        rest.push(data);
+      } else {
+        joined.push(data);
+        prefetches.add(waiters);
+      }
+    }
+    // `done` waits for each of these prefetches, and for one fetch of the rest.
+    let left = prefetches.size + (rest.length > 0 ? 1 : 0);
     const onPart = (): void => {
-      if (--left === 0) done();
+      left -= 1;
+      if (left === 0) done();
     };
     for (const data of joined) data.pin();
     for (const waiters of prefetches) waiters.add(onPart);
     const release = rest.length > 0 ? this.#fetches.start(rest, onPart, false) : undefined;
     return () => {
+      // The list is emptied, so that a second call unpins nothing.
       for (const data of joined.splice(0)) data.unpin();
       for (const waiters of prefetches) waiters.delete(onPart);
       release?.();
@@ -86,8 +99,11 @@ function follows({ rows }: ColdData, { rows: before }: ColdData): boolean {
 
 function asOne(run: readonly ColdData[]): ColdData {
   const ranges = run.map(({ rows }) => rows as ElementRange);
+  const first = ranges[0];
+  const last = ranges.at(-1);
+  assert(first !== undefined && last !== undefined, 'A run has at least one piece');
   return {
-    rows: { ...ranges[0]!, to: ranges.at(-1)!.to },
+    rows: { ...first, to: last.to },
     byteLength: coldByteLength(run),
     pin() {
       for (const data of run) data.pin();

@@ -1,5 +1,6 @@
 // Reads cold data for the running command, or interrupts a command that can wait for a fetch.
 
+import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
 import {
   type ColdData,
@@ -39,11 +40,14 @@ export class DiskColdReader implements ColdReader {
   readonly keys: ColdKeyReader | undefined;
   readonly canFetch: boolean;
   readonly fetches: ColdFetches;
-  /** As in `counts`, for this replica alone. */
+  /** Running totals of the blocking reads of this replica. `counts` has those of the process. */
   readonly blocked = { reads: 0, ms: 0 };
-  /** The caller of the running command catches `ColdMiss`. */
+  /** Whether `read` may throw `ColdMiss`, because the caller of the running command catches it. */
   mayWait = false;
-  /** For the blocking reads of the running command. Never limited while an entry is applied. */
+  /**
+   * The memory that blocking reads of the running command may still take. It is never limited while
+   * an entry is applied, because a logged command has to complete on every replica.
+   */
   memoryLeft = Number.POSITIVE_INFINITY;
   readAheadBytes = 0;
   readonly #prefetches: ColdPrefetches;
@@ -55,7 +59,8 @@ export class DiskColdReader implements ColdReader {
     if (options.disk.readKeys !== undefined) {
       const damage: ColdKeyReader['damage'] = (id, name) => {
         const error = damagedKey(id, name);
-        // A server also finds keys outside commands, where nothing would report the error.
+        // A server also looks up keys outside commands, where nothing would report the error. So
+        // `ColdFetches.fail` throws it from a timer as well.
         return this.canFetch ? this.fetches.fail(error) : options.fail(error);
       };
       this.keys = { ...options.coldKeys, unpack: unpackKeys, damage };
@@ -117,15 +122,18 @@ export class DiskColdReader implements ColdReader {
   readInOrder({ rows }: ColdData<ValueRows>, done: (bytes: Buffer) => void): void {
     const { disk, clock, counts } = this.#options;
     const startMs = clock.monotonicMs();
-    disk.readInOrder!(rows, (bytes) => {
+    assert(disk.readInOrder !== undefined, 'A disk that can fetch rows can also read in order');
+    disk.readInOrder(rows, (bytes) => {
       counts.onRead(bytes.length, clock.monotonicMs() - startMs);
       done(bytes);
     });
   }
 
   fetch(wanted: readonly ColdData[], done: () => void, isUrgent = false): () => void {
-    if (!isUrgent && this.#prefetches.includesAny(wanted))
+    // Prefetches are not urgent, so an urgent fetch reads the data again instead of joining one.
+    if (!isUrgent && this.#prefetches.includesAny(wanted)) {
       return this.#prefetches.join(wanted, done);
+    }
     return this.fetches.start(wanted, done, isUrgent);
   }
 
@@ -144,7 +152,10 @@ function memoryFactorOf({ rows }: ColdData): number {
 }
 
 function readRows(disk: Disk, { rows, byteLength }: ColdData): Buffer {
-  if (isKeyIds(rows)) return disk.readKeys!(rows.keyIds);
+  if (isKeyIds(rows)) {
+    assert(disk.readKeys !== undefined, 'Keys leave memory only if the disk can read them');
+    return disk.readKeys(rows.keyIds);
+  }
   if (typeof rows === 'number') {
     const value = disk.readValue(rows);
     if (!(value instanceof Uint8Array)) throw damaged(`row ${rows} has no value`);
@@ -153,6 +164,7 @@ function readRows(disk: Disk, { rows, byteLength }: ColdData): Buffer {
   }
   if (disk.readRange !== undefined) return disk.readRange(rows);
   // A disk of the library's user reads only whole collections.
-  const elements = disk.readElements!(rows.typeCode, rows.collection);
+  assert(disk.readElements !== undefined, 'Elements leave memory only if the disk can read them');
+  const elements = disk.readElements(rows.typeCode, rows.collection);
   return packElements(elements.filter(({ number }) => number >= rows.from && number < rows.to));
 }

@@ -5,7 +5,7 @@
 
 import type { Timers } from '../../../raft/internal.js';
 
-/** No timer fires during a script, so one that takes longer is reported directly after its end. */
+/** No timer fires during a script, so a script that runs longer is reported right after its end. */
 const lookMs = 10_000;
 const reportedMsMin = 1000;
 

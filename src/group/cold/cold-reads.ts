@@ -6,6 +6,7 @@
 // The reads of a client run in the order in which it sent them, or a later one could see an older
 // state. Their data is fetched in parallel. A read that resumes passes all checks again.
 
+import assert from 'node:assert/strict';
 import {
   ChurnMap,
   type ColdData,
@@ -34,7 +35,7 @@ export interface ColdReadsOptions {
 interface Waiting {
   readonly pending: PendingRead;
   isFetching: boolean;
-  /** Its data stays in memory until it has run. */
+  /** One for each fetch. They are called after the read has run, and unpin the fetched data. */
   readonly releases: (() => void)[];
   byteLength: number;
 }
@@ -43,7 +44,7 @@ interface Queue {
   readonly connection: ReplyTarget;
   readonly client: number;
   readonly reads: Waiting[];
-  /** So many of the first reads were examined for cold data. */
+  /** How many reads, from the first one on, have been examined for cold data. */
   examined: number;
   byteLength: number;
 }
@@ -64,16 +65,19 @@ class Lane {
   }
 }
 
-/** Each fetch counts as this much more, which limits the number of small ones. */
+/** Added to the size of each fetch, so that a lane also limits the number of small fetches. */
 const fetchOverheadBytes = 32 * 1024;
 const readsAheadMax = 32;
-/** A read that still lacks data after so many fetches reads the rest at once. */
+/** A read that still lacks data after this many fetches gets the rest with blocking reads. */
 const fetchesPerReadMax = 16;
 
 export class ColdReads {
   readonly #options: ColdReadsOptions;
   readonly #queues = new ChurnMap<ReplyTarget, ChurnMap<number, Queue>>();
-  /** Small reads do not wait behind large ones, which also wait for slow clients. */
+  /**
+   * Large reads pause while slow clients have many unsent replies. Small reads have a lane of their
+   * own, so that they do not wait behind those.
+   */
   readonly #small = new Lane(() => false);
   readonly #large = new Lane(() => unsentReplies.byteLength >= memoryShares.pinnedBytes);
   #isCheckDue = false;
@@ -91,12 +95,18 @@ export class ColdReads {
     if (this.#queues.size === 0 || pending === this.#resumed?.read.pending) return false;
     const queue = this.#queues.get(pending.connection)?.get(pending.client);
     if (queue === undefined) return false;
-    // If earlier reads are not examined yet, they have found no space.
-    if (queue.reads.push(waitingOf(pending)) === queue.examined + 1) this.#fetchAhead(queue);
+    // If fetching ahead has stopped at an earlier read, such as for lack of space, another attempt
+    // would stop there too.
+    const areAllExamined = queue.examined === queue.reads.length;
+    queue.reads.push(waitingOf(pending));
+    if (areAllExamined) this.#fetchAhead(queue);
     return true;
   }
 
-  /** A part of a batch runs only once, so it is useful only if its fetch can begin now. */
+  /**
+   * Whether the cold reads of a batch should be set aside as parts (postponed-reads.ts). A part
+   * runs only once and cannot wait again, so it is useful only if its fetch can begin now.
+   */
   get takesParts(): boolean {
     const { isFetchUseful, isStalled } = this.#options.machine.cold;
     return isFetchUseful && !isStalled && this.#small.postponed.size === 0 && this.#small.hasSpace;
@@ -123,10 +133,12 @@ export class ColdReads {
     const queue = this.#queues.get(pending.connection)?.get(pending.client) ?? this.#open(pending);
     const lane = this.#laneOf(needed);
     const isNext = lane.postponed.size === 0 || queue === this.#admitted;
-    // A queue that has memory must be able to go on, because only that frees it.
-    if (queue.byteLength > 0 || (isNext && lane.hasSpace))
-      this.#fetch(queue, queue.reads[0]!, needed);
-    else {
+    // A queue that already holds fetched data may exceed the limit. Its memory is freed only when
+    // its reads run, so postponing such queues could leave the lane full for ever.
+    const holdsData = queue.byteLength > 0;
+    if (holdsData || (isNext && lane.hasSpace)) {
+      this.#fetch(queue, firstReadOf(queue), needed);
+    } else {
       lane.postponed.add(queue);
       this.#checkLater();
     }
@@ -141,7 +153,8 @@ export class ColdReads {
     const { connection, client } = pending;
     const queue = { connection, client, reads: [waitingOf(pending)], examined: 1, byteLength: 0 };
     const ofConnection = this.#queues.get(connection) ?? new ChurnMap<number, Queue>();
-    this.#queues.set(connection, ofConnection.set(client, queue));
+    ofConnection.set(client, queue);
+    this.#queues.set(connection, ofConnection);
     return queue;
   }
 
@@ -176,7 +189,10 @@ export class ColdReads {
     this.#options.flush();
   }
 
-  /** Nothing reports that the clients have taken their replies. */
+  /**
+   * Polls while the lane of large reads is paused. No event says that clients have taken their
+   * replies, and if the lane has no fetch either, nothing else would resume its postponed queues.
+   */
   #checkLater(): void {
     if (this.#isCheckDue || this.#large.postponed.size === 0 || this.#large.byteLength > 0) return;
     this.#isCheckDue = true;
@@ -188,7 +204,7 @@ export class ColdReads {
   }
 
   #fetchAhead(queue: Queue): void {
-    if (!queue.reads[0]!.isFetching || !this.#options.machine.cold.isFetchUseful) return;
+    if (!firstReadOf(queue).isFetching || !this.#options.machine.cold.isFetchUseful) return;
     for (; queue.examined < Math.min(queue.reads.length, readsAheadMax); queue.examined++) {
       const read = queue.reads[queue.examined]!;
       const needed = this.forecast(read.pending);
@@ -201,13 +217,17 @@ export class ColdReads {
 
   #resume(queue: Queue): void {
     const { reads, connection, client } = queue;
-    while (reads.length > 0 && this.#run(reads[0]!)) {
-      const read = reads.shift()!;
+    while (reads.length > 0) {
+      const read = firstReadOf(queue);
+      const hasRun = this.#run(read);
+      if (!hasRun) break;
+      reads.shift();
       queue.examined = Math.max(1, queue.examined - 1);
       for (const release of read.releases) release();
     }
     if (reads.length > 0) return this.#fetchAhead(queue);
-    const ofConnection = this.#queues.get(connection)!;
+    const ofConnection = this.#queues.get(connection);
+    assert(ofConnection !== undefined, 'A queue is registered until its last read has run');
     ofConnection.delete(client);
     if (ofConnection.size === 0) this.#queues.delete(connection);
   }
@@ -221,6 +241,12 @@ export class ColdReads {
     this.#resumed = undefined;
     return !resumed.waitsAgain;
   }
+}
+
+function firstReadOf({ reads }: Queue): Waiting {
+  const first = reads[0];
+  assert(first !== undefined, 'A queue exists only while it has a read');
+  return first;
 }
 
 function waitingOf(pending: PendingRead): Waiting {

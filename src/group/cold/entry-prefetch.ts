@@ -27,7 +27,7 @@ interface Fetch {
 /** Examining entries takes time, and their keys may be evicted before their turn. */
 const entriesAheadMax = 256;
 const examinedBytesMax = 256 * 1024;
-/** An entry that still lacks data after so many fetches reads the rest at once. */
+/** An entry that still lacks data after this many fetches gets the rest with blocking reads. */
 const roundsMax = 16;
 
 export class EntryPrefetch {
@@ -46,57 +46,77 @@ export class EntryPrefetch {
     this.#onReady = onReady;
   }
 
-  /** As in `FetchBacklog`. */
+  /**
+   * How many bytes of commands the leader may have accepted and not applied: see `FetchBacklog`.
+   */
   get pendingBytesMax(): number {
     return this.#machine.cold.isFetchUseful ? this.#backlog.bytesMax : Infinity;
   }
 
-  /** As `StateMachine.prepare`. */
+  /** Implements `StateMachine.prepare`. Returns false if the next entry has to wait for a fetch. */
   prepare(entryAt: (index: number) => CommittedEntry | undefined): boolean {
     const { cold, appliedIndex } = this.#machine;
     this.releaseApplied();
-    // If the disk hangs, the entry blocks this thread, and the others elect a new leader.
+    // If the disk hangs, the entry is applied without a fetch. It then blocks this thread, and the
+    // other replicas elect a new leader. Waiting would keep a leader that can apply nothing.
     if (!cold.isFetchUseful || cold.isStalled) return true;
-    if (!this.#waits(appliedIndex + 1) && !this.#beginsFetch(appliedIndex + 1, entryAt))
-      return true;
-    for (let bytes = 0; bytes < examinedBytesMax && this.#byteLength < memoryShares.fetchBytes;) {
+    const nextIndex = appliedIndex + 1;
+    if (!this.#waits(nextIndex)) {
+      const hasBegun = this.#beginFetch(nextIndex, entryAt);
+      if (!hasBegun) return true;
+    }
+    // While the next entry waits, the data of the entries behind it is fetched too.
+    let examinedBytes = 0;
+    while (examinedBytes < examinedBytesMax && this.#byteLength < memoryShares.fetchBytes) {
       const entry = entryAt(this.#examinedIndex + 1);
       if (entry === undefined || entry.index > appliedIndex + entriesAheadMax) break;
       const fetch = this.#examine(entry);
       if (fetch !== undefined) this.#fetches.push(fetch);
-      bytes += entry.payload.length;
+      examinedBytes += entry.payload.length;
     }
     return false;
   }
 
   releaseApplied(): void {
-    while (this.#fetches.length > 0 && this.#fetches[0]!.index <= this.#machine.appliedIndex) {
-      const { byteLength, release } = this.#fetches.shift()!;
+    for (;;) {
+      const first = this.#fetches[0];
+      if (first === undefined || first.index > this.#machine.appliedIndex) return;
+      this.#fetches.shift();
+      const { byteLength, release } = first;
       this.#byteLength -= byteLength;
       release();
     }
   }
 
-  /** The latest fetch of an entry is the first in the list. */
+  /**
+   * The next entry can have several fetches. `#beginFetch` puts the latest one first in the list.
+   */
   #waits(index: number): boolean {
     const first = this.#fetches[0];
     return first?.index === index && !first.isDone;
   }
 
-  /** For the next entry to be applied. */
-  #beginsFetch(index: number, entryAt: (index: number) => CommittedEntry | undefined): boolean {
-    if (this.#turn.index !== index) {
-      const rounds = this.#machine.coldForecast.hasColdKeys
-        ? roundsMax
-        : Number(this.#examinedIndex < index);
-      this.#turn = { index, rounds };
-    }
+  /** Examines the next entry to be applied. Returns whether a fetch has begun for it. */
+  #beginFetch(index: number, entryAt: (index: number) => CommittedEntry | undefined): boolean {
+    if (this.#turn.index !== index) this.#turn = { index, rounds: this.#roundsFor(index) };
     const entry = this.#turn.rounds > 0 ? entryAt(index) : undefined;
     if (entry === undefined) return false;
     const fetch = this.#examine(entry);
-    this.#turn.rounds = fetch === undefined ? 0 : this.#turn.rounds - 1;
-    if (fetch !== undefined) this.#fetches.unshift(fetch);
-    return fetch !== undefined;
+    if (fetch === undefined) {
+      this.#turn.rounds = 0;
+      return false;
+    }
+    this.#turn.rounds -= 1;
+    this.#fetches.unshift(fetch);
+    return true;
+  }
+
+  /**
+   * Without cold keys an entry is examined only once, which may have happened ahead of its turn.
+   */
+  #roundsFor(index: number): number {
+    if (this.#machine.coldForecast.hasColdKeys) return roundsMax;
+    return this.#examinedIndex < index ? 1 : 0;
   }
 
   #examine({ index, kind, payload, stamp }: CommittedEntry): Fetch | undefined {

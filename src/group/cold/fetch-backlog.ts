@@ -10,6 +10,7 @@ const pendingReadsMax = 256;
 const keptShare = 0.9;
 
 export class FetchBacklog {
+  /** Exponentially decaying sums over recent entries: their payloads, and their cold reads. */
   #bytes = 0;
   #reads = 0;
 

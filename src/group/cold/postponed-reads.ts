@@ -4,7 +4,7 @@
 import { type ColdData, coldByteLength } from '../../../sqlite-sm/internal.js';
 import { type ClientReads, largeReplyBytes } from '../../link/index.js';
 
-/** The reads of a part wait for the slowest of them. */
+/** All reads of a part wait for its slowest piece of data, so parts are kept small. */
 const piecesMax = 16;
 
 interface Part {
@@ -16,7 +16,10 @@ interface Part {
 export class PostponedReads {
   readonly parts: Part[] = [];
 
-  /** Refuses a large read, and one in a pipeline, whose later reads should be fetched too. */
+  /**
+   * Returns false if the read is left to the dispatcher: a large read, or a read in a pipeline. For
+   * a pipeline, `ColdReads` also fetches the data of the later reads in advance.
+   */
   add(client: ClientReads, args: readonly Buffer[], needed: readonly ColdData[]): boolean {
     const byteLength = coldByteLength(needed);
     if (client.unansweredCount > 1 || byteLength >= largeReplyBytes) return false;
@@ -32,7 +35,8 @@ export class PostponedReads {
     const last = this.parts.at(-1);
     const hasSpace = last !== undefined && last.byteLength + byteLength < largeReplyBytes;
     if (hasSpace && last.needed.length + pieceCount <= piecesMax) return last;
-    this.parts.push({ clients: [], needed: [], byteLength: 0 });
-    return this.parts.at(-1)!;
+    const part: Part = { clients: [], needed: [], byteLength: 0 };
+    this.parts.push(part);
+    return part;
   }
 }

@@ -1,4 +1,5 @@
-// Lets the event loop run between trials of searches in cold lists (cold-limit.ts in sqlite-sm).
+// Lets the event loop run between trials. A trial runs the beginning of a search in a long cold
+// list, such as that of LREM, to see whether it ends soon (sqlite-sm/machine/cold-limit.ts).
 //
 // Only the leader runs a trial, before it logs or refuses the command. One socket read can bring
 // a thousand such commands. If they were all tried in the same turn, the leader would send no

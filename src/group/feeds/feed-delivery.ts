@@ -1,7 +1,8 @@
 // A leader's work for change feeds (sqlite-sm/feeds/README.md): it sends the outboxes to the groups
 // of their streams, and slows writers down to that pace.
 //
-// It has links of its own, also to its own group, so a delivery never waits behind those writers.
+// Deliveries use links of their own, also to this group. On a shared link they could wait behind
+// the very writes that are waiting for the outbox to drain.
 
 import type { Reply } from '../../../resp/internal.js';
 import {
@@ -31,7 +32,7 @@ const keysPerSecondMin = 100;
 export class FeedDelivery {
   readonly #options: FeedDeliveryOptions;
   readonly #senderOptions: SenderOptions;
-  /** Of the feeds that have work. */
+  /** One for each feed that has items to deliver or keys to scan. */
   readonly #senders = new Map<Feed, FeedSender>();
   readonly #links = new Map<number, GroupCommands>();
   #cancelTick: (() => void) | undefined;
@@ -52,7 +53,10 @@ export class FeedDelivery {
     };
   }
 
-  /** Active expiry waits meanwhile, or a million keys that expire together would end in a gap. */
+  /**
+   * Active expiry pauses while this is true. Otherwise a million keys that expire together would
+   * overflow the outbox, and the feed would get a gap.
+   */
   get isBehind(): boolean {
     const { feeds } = this.#options.machine;
     return this.#progressing().some(([feed]) => feeds.fillOf(feed) >= 2 * steadyFill);
@@ -98,8 +102,12 @@ export class FeedDelivery {
     const senders = this.#senders;
     for (const feed of senders.keys()) if (!busy.includes(feed)) senders.delete(feed);
     for (const feed of busy) {
-      if (!senders.has(feed)) senders.set(feed, new FeedSender(feed, this.#senderOptions));
-      senders.get(feed)!.advance(clock.monotonicMs());
+      let sender = senders.get(feed);
+      if (sender === undefined) {
+        sender = new FeedSender(feed, this.#senderOptions);
+        senders.set(feed, sender);
+      }
+      sender.advance(clock.monotonicMs());
     }
     if (busy.length === 0) return this.#limitWrites();
     this.#cancelTick ??= timers.after(tickMs, () => {
@@ -117,12 +125,17 @@ export class FeedDelivery {
     else onEvent('warn', 'a change feed is stuck', { ...fields, problem });
   }
 
+  /** The feeds that are not stuck. Slowing writes or expiry would not help a stuck one. */
   #progressing(): [Feed, FeedSender][] {
     const nowMs = this.#options.clock.monotonicMs();
     return [...this.#senders].filter(([, sender]) => !sender.isStuck(nowMs));
   }
 
-  /** The rate falls with the square of the backlog, so that settles however many ports write. */
+  /**
+   * Each port enforces the rate on its own, so several ports together write faster than events are
+   * delivered. The rate therefore falls with the square of the backlog, until the two are equal:
+   * with four ports, the backlog settles at twice `steadyFill`.
+   */
   #limitWrites(): void {
     const { machine, clock, onWriteLimit } = this.#options;
     const prefixes: WriteLimit['prefixes'][number][] = [];
@@ -130,7 +143,8 @@ export class FeedDelivery {
     for (const [feed, sender] of this.#progressing()) {
       const fill = machine.feeds.fillOf(feed);
       if (fill < steadyFill / 2) continue;
-      rate = Math.min(rate, sender.itemsPerSecond(clock.monotonicMs()) * (steadyFill / fill) ** 2);
+      const deliveryRate = sender.itemsPerSecond(clock.monotonicMs());
+      rate = Math.min(rate, deliveryRate * (steadyFill / fill) ** 2);
       const { db, prefixes: ofFeed } = feed.definition;
       for (const prefix of ofFeed) prefixes.push([db, undefined, prefix]);
     }
@@ -149,6 +163,7 @@ export class FeedDelivery {
 
   #linkTo(group: number): GroupCommands {
     const { cluster } = this.#options;
+    // Closes the links to groups that were removed from the cluster.
     for (const [each, link] of this.#links) {
       if (cluster.group(each) !== undefined) continue;
       this.#links.delete(each);

@@ -14,17 +14,23 @@ import {
 export interface SenderOptions {
   readonly feeds: Pick<MachineFeeds, 'canScan' | 'fillOf'>;
   readonly monotonicMs: () => number;
-  /** To the group that owns the stream. Null: it does not, or there is none. */
+  /**
+   * Sends a command to the group that owns the stream. The reply is null if no owner is known, or
+   * if that group does not own the stream after all.
+   */
   readonly send: (feed: Feed, args: readonly Buffer[], done: (reply: Reply) => void) => void;
-  /** To the own group. */
+  /** Appends a command to the log of this group. */
   readonly propose: (args: readonly Buffer[], done: () => void) => void;
-  /** The feed has got stuck, has another cause for that, or has recovered. */
+  /** The feed has become stuck, is now stuck for another reason, or has recovered. */
   readonly onProblemChange: (feed: Feed) => void;
   /** `advance` has to be called again, but not synchronously. */
   readonly wake: () => void;
 }
 
-/** Acknowledgements are collected, because each is a log record. */
+/**
+ * Each acknowledgement is a log record, so one covers many deliveries. It is due after this time,
+ * or as soon as this share of the outbox is in use.
+ */
 const acknowledgeMs = 100;
 const acknowledgeFill = 1 / 64;
 /** Without progress for so long, a feed is stuck. An election takes less. */
@@ -44,15 +50,18 @@ export class FeedSender {
   #delivered: number;
   #isSending = false;
   #isAcknowledging = false;
-  /** The next slice of the scan waits for this item, so that clients never wait for several. */
+  /**
+   * The next step of the scan waits until the item with this number is delivered, so that clients
+   * never wait behind several steps. It is infinite while a step is being logged.
+   */
   #scannedUntil = 0;
   #sendAtMs = 0;
   #acknowledgedMs: number;
   /** Since when items have been waiting without any progress. */
   #waitingSinceMs: number | undefined;
-  /** The result of the last attempt; empty after progress. */
+  /** Why the last delivery has failed. Empty if it has made progress. */
   #failure: string;
-  /** Recently delivered items, with weights that fall exponentially from `#countedMs` back. */
+  /** The number of delivered items as of `#countedMs`, decayed exponentially by their age. */
   #recentCount = 0;
   #countedMs = 0;
 
@@ -75,7 +84,8 @@ export class FeedSender {
   }
 
   #recentAt(nowMs: number): number {
-    return this.#recentCount * Math.exp(Math.min(0, this.#countedMs - nowMs) / speedWindowMs);
+    const ageMs = Math.max(0, nowMs - this.#countedMs);
+    return this.#recentCount * Math.exp(-ageMs / speedWindowMs);
   }
 
   /** Only while this replica leads. */
@@ -97,7 +107,8 @@ export class FeedSender {
     this.#waitingSinceMs ??= nowMs;
     if (nowMs < this.#sendAtMs) return;
     this.#isSending = true;
-    this.#options.send(this.#feed, feedArgs.deliver(this.#feed, this.#delivered + 1), (reply) => {
+    const args = feedArgs.deliver(this.#feed, this.#delivered + 1);
+    this.#options.send(this.#feed, args, (reply) => {
       this.#isSending = false;
       this.#onReply(reply, this.#options.monotonicMs());
       this.#options.wake();
@@ -115,6 +126,7 @@ export class FeedSender {
       this.#failure = '';
       return;
     }
+    // A number without progress means that the next item is an `after` item that still waits.
     const isRefusal = isErrorReply(reply) && !/^(?:CLUSTERDOWN|UNCERTAIN) /.test(reply.text);
     if (isRefusal) this.#failure = reply.text;
     else this.#failure = typeof reply === 'number' ? waitsForGroup : unanswered;
@@ -124,10 +136,13 @@ export class FeedSender {
   #acknowledge(nowMs: number): void {
     const { feeds, propose, onProblemChange, wake } = this.#options;
     const { definition, outbox, progress } = this.#feed;
+    // Short failures, as during an election, are not reported. A drop is final, so it need not
+    // wait.
     const isReported = this.isStuck(nowMs) || this.#failure === feedDropped.text;
     const problem = isReported ? this.#failure || unanswered : '';
+    const hasDeliveredItems = this.#delivered >= outbox.first;
     const isDue =
-      this.#delivered >= outbox.first &&
+      hasDeliveredItems &&
       (nowMs - this.#acknowledgedMs >= acknowledgeMs ||
         feeds.fillOf(this.#feed) >= acknowledgeFill);
     if (!isDue && problem === progress.problem) return;

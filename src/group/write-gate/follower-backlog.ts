@@ -4,6 +4,7 @@
 // The lag comes from their acknowledgements, so it is known for followers of any release. Those
 // from 0.24.0 on also report how far they have applied, and what their disks can take.
 
+import assert from 'node:assert/strict';
 import type {
   BacklogReport,
   Clock,
@@ -40,15 +41,23 @@ export interface FollowerBacklogOptions {
 interface Follower {
   readonly pace: FollowerPace;
   progress: FollowerProgress;
-  /** A learner is awaited only until then, so that it can be promoted. It is needed for nothing. */
+  /**
+   * The group waits for a learner only until it has caught up once, so that it can be promoted. No
+   * commit depends on a learner, so there is no reason to wait for it afterwards.
+   */
   hasCaughtUp: boolean;
+  /** For how long this voter has been left behind without a break. */
   leftSeconds: number;
+  /** What is reported about it, once it has been left behind for `toldAfterSeconds`. */
   told: LeftBehind | undefined;
 }
 
 /** A long command or a large value can make any follower seem silent for a moment. */
 const toldAfterSeconds = 5;
-/** A new leader may hear a voter with a low disk first. The others get this long to answer. */
+/**
+ * A new leader may hear first from a voter with a low disk, and would take it for one that the
+ * majority needs. So the other voters get this long to answer before `shortVoter` is set.
+ */
 const firstAnswerSeconds = 2;
 
 export class FollowerBacklog implements Backlog {
@@ -68,7 +77,7 @@ export class FollowerBacklog implements Backlog {
     this.#options = options;
   }
 
-  /** Its hard limit is a rate of 0. */
+  /** This backlog has no limit in bytes. To stop writes, it sets `bytesPerSecond` to 0. */
   roomBytes(): number {
     return Number.POSITIVE_INFINITY;
   }
@@ -86,7 +95,7 @@ export class FollowerBacklog implements Backlog {
     return [...this.#followers.values()].flatMap(({ told }) => told ?? []);
   }
 
-  /** Until the awaited members have the snapshots that they are being sent. */
+  /** The estimated time until the awaited members have the snapshots that they are being sent. */
   get transferSeconds(): number {
     const seconds = [...this.#followers.values()].filter(isAwaited).map(({ progress, pace }) => {
       const { transfer } = progress;
@@ -132,11 +141,12 @@ export class FollowerBacklog implements Backlog {
       leftSeconds: 0,
       told: undefined,
     };
-    const [before, { transfer }] = [follower.progress, progress];
+    const before = follower.progress;
+    const { transfer } = progress;
     const behindBytes = journal.bytesBehind(doneIndexOf(progress));
     const ofLog = journal.bytesBehind(doneIndexOf(before)) - behindBytes;
     const ofSnapshot = (transfer?.doneBytes ?? 0) - (before.transfer?.doneBytes ?? 0);
-    // What the leader has not applied either is its own backlog.
+    // Entries that the leader has not applied either do not count as the follower's lag.
     const lagBytes = behindBytes - journal.bytesBehind(node.appliedIndex);
     follower.progress = progress;
     follower.pace.update({
@@ -157,10 +167,10 @@ export class FollowerBacklog implements Backlog {
     const { replicaId, isVoter, isHeard } = progress;
     const isLeft = isVoter && isHeard && pace.leftBehind !== undefined;
     follower.leftSeconds = isLeft ? follower.leftSeconds + seconds : 0;
-    const cause = diskOf(progress) === 'ok' ? pace.leftBehind! : 'disk';
+    const cause = diskOf(progress) === 'ok' ? pace.leftBehind : 'disk';
     const share = Math.min(1, (pace.speed ?? 0) / Math.max(1, this.#offered.bytesPerSecond));
     const isLasting = follower.leftSeconds >= toldAfterSeconds;
-    follower.told = isLasting ? { replicaId, cause, share } : undefined;
+    follower.told = isLasting && cause !== undefined ? { replicaId, cause, share } : undefined;
     const isNews = (told === undefined) !== (follower.told === undefined);
     if (isNews && isHeard) this.#options.onChange(replicaId, follower.told);
   }
@@ -173,10 +183,13 @@ export class FollowerBacklog implements Backlog {
       .map(({ progress, pace }) => ({ progress, rate: pace.bytesPerSecond }));
     // The disks of a majority are waited for however slow they are, or no entry could be committed.
     const voters = all.flatMap(({ progress }) => (progress.isVoter ? progress : []));
+    // `voters` lacks the leader, and this many of them form a majority together with it.
     const neededCount = Math.floor((voters.length + 1) / 2);
-    const needed = voters
+    const bestFirst = voters
       .filter(({ isHeard }) => isHeard)
-      .sort((one, other) => byDisk(one, other) || byRate(one, other))[neededCount - 1];
+      .sort((one, other) => byDisk(one, other) || byRate(one, other));
+    // The voter with the worst disk in the best majority.
+    const needed = bestFirst[neededCount - 1];
     if (needed !== undefined) limits.push({ progress: needed, rate: allowedRateOf(needed) });
     const areAllKnown =
       this.#ledSeconds >= firstAnswerSeconds || voters.every(({ isHeard }) => isHeard);
@@ -186,7 +199,9 @@ export class FollowerBacklog implements Backlog {
       : undefined;
     this.bytesPerSecond = Math.min(...limits.map(({ rate }) => rate));
     if (this.bytesPerSecond === Number.POSITIVE_INFINITY) return;
-    this.slowest = limits.find(({ rate }) => rate === this.bytesPerSecond)!.progress.replicaId;
+    const lowest = limits.find(({ rate }) => rate === this.bytesPerSecond);
+    assert(lowest !== undefined, 'A finite rate is the limit of some follower');
+    this.slowest = lowest.progress.replicaId;
   }
 }
 
@@ -194,6 +209,7 @@ function isAwaited({ pace, progress, hasCaughtUp }: Follower): boolean {
   return progress.isHeard && pace.leftBehind === undefined && (progress.isVoter || !hasCaughtUp);
 }
 
+/** The last entry that the follower has stored and, if it reports that, applied. */
 function doneIndexOf({ matchIndex, backlog }: FollowerProgress): LogIndex {
   return Math.min(matchIndex, backlog?.appliedIndex ?? matchIndex);
 }
@@ -214,6 +230,7 @@ function byDisk(one: FollowerProgress, other: FollowerProgress): number {
 
 /** The fastest first. Rates may be infinite, so they cannot be subtracted. */
 function byRate(one: FollowerProgress, other: FollowerProgress): number {
-  const [ofOne, ofOther] = [allowedRateOf(one), allowedRateOf(other)];
+  const ofOne = allowedRateOf(one);
+  const ofOther = allowedRateOf(other);
   return Number(ofOther > ofOne) - Number(ofOther < ofOne);
 }

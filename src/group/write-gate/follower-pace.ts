@@ -12,7 +12,7 @@ export interface FollowerSample {
   readonly seconds: number;
   /** The log that it has yet to store or apply. */
   readonly lagBytes: number;
-  /** What it has worked off in this time, of the log or of a snapshot. */
+  /** The bytes of the log or of a snapshot that it has processed in this time. */
   readonly progressBytes: number;
   /** How fast its own disk account lets its log grow. */
   readonly allowedRate: number;
@@ -20,11 +20,14 @@ export interface FollowerSample {
   readonly offeredRate: number;
 }
 
+/** The thresholds of the diagram above. */
 const awaitedShare = 0.2;
 const leftShare = 0.1;
-/** However its speed varies, a follower never slows the group to less than this. */
+/**
+ * However its speed varies, a follower never slows writes below this share of the clients' rate.
+ */
 const slowestShare = 1 / 16;
-/** A follower lags if it lacks this much, and more than this time of writes. */
+/** A follower lags if it lacks more than this many bytes, and more than this time of writes. */
 const lagBytesMin = 256 * 1024;
 const lagSecondsMin = 0.5;
 /** Its speed is averaged over about this time, because write-backs take its disk for seconds. */
@@ -37,14 +40,21 @@ const measuredSecondsMin = 2;
  * `leftShare`: after three seconds if it hangs, and after six at half of that share.
  */
 const lostSecondsMax = 3;
-/** The lag is steered to this time of the follower's work. Below half of it, nothing is slowed. */
+/**
+ * Writes are paced so that the follower needs this long to work off its lag. Below half of this
+ * time, nothing is slowed.
+ */
 const targetSeconds = 2;
+/** The rate is chosen to remove a deviation from the target within this time. */
 const correctionSeconds = 4;
-/** A follower that is far behind gets the other half of its speed to catch up. */
+/**
+ * If a follower is far behind, writes get this share of its speed, and the rest reduces its lag.
+ */
 const catchUpShare = 1 / 2;
 /**
- * If it has only just turned slow, half of its average is more than it achieves, and its lag would
- * go on growing. So writes are then also kept below this share of its speed in the last seconds.
+ * If a follower has only just turned slow, half of its average speed is more than it achieves, and
+ * its lag would go on growing. So while it is far behind, writes are also kept below this share of
+ * its speed in the last seconds.
  */
 const recent = { seconds: 5, share: 0.9 };
 
@@ -60,7 +70,9 @@ export class FollowerPace {
   /** The same for the last seconds, since it began to lag. */
   #recentBytes = 0;
   #recentSeconds = 0;
+  /** See `lostSecondsMax`. */
   #lostSeconds = 0;
+  /** For how long it has lagged without any progress. */
   #silentSeconds = 0;
 
   /** Bytes per second; undefined until it was measured. */
@@ -70,11 +82,12 @@ export class FollowerPace {
 
   update(sample: FollowerSample): void {
     const { seconds, lagBytes, progressBytes, allowedRate, offeredRate } = sample;
-    // Steering keeps the lag near its target, which must not count as having caught up.
+    // Pacing keeps the lag at `targetSeconds` of the follower's own speed. For a slow follower that
+    // can be less than `lagSecondsMin` of the offered rate, and it would seem to have caught up.
     const usualRate = Math.min(offeredRate, this.speed ?? offeredRate);
     this.isLagging = lagBytes > Math.max(lagBytesMin, lagSecondsMin * usualRate);
     const isAtLimit = this.isLagging || allowedRate < offeredRate;
-    // What it has shown earlier fades faster once it keeps up.
+    // A follower that keeps up does not show how fast it could be, so its old samples fade quickly.
     const weight = Math.exp(-seconds / (isAtLimit ? speedSeconds : measuredSecondsMin));
     this.#bytes *= weight;
     this.#seconds *= weight;
@@ -88,19 +101,19 @@ export class FollowerPace {
     this.#silentSeconds = this.isLagging && progressBytes === 0 ? this.#silentSeconds + seconds : 0;
     this.#countLostTime(sample);
     this.leftBehind = isAtLimit ? this.#judge(offeredRate) : undefined;
-    const rate = Math.max(
-      Math.min(this.#rateFor(lagBytes), allowedRate),
-      slowestShare * offeredRate,
-    );
+    const followedRate = Math.min(this.#rateFor(lagBytes), allowedRate);
+    const rate = Math.max(followedRate, slowestShare * offeredRate);
     this.bytesPerSecond = this.leftBehind === undefined ? rate : Number.POSITIVE_INFINITY;
   }
 
   #countLostTime({ seconds, progressBytes, offeredRate }: FollowerSample): void {
+    // The time that a follower at the lower threshold would have needed for the same progress.
     const keptUpSeconds = progressBytes / Math.max(1, leftShare * offeredRate);
     const lostSeconds = this.isLagging ? this.#lostSeconds + seconds - keptUpSeconds : 0;
     this.#lostSeconds = Math.min(Math.max(0, lostSeconds), lostSecondsMax);
     if (this.#lostSeconds < lostSecondsMax || this.leftBehind !== undefined) return;
-    // Its speed from before the fault would make the group wait for it again at once.
+    // The follower is about to be left behind. Its average speed is reset, because the samples from
+    // before the fault would make the group wait for it again at once.
     this.#bytes = 0;
     this.#seconds = 0;
   }
@@ -111,7 +124,9 @@ export class FollowerPace {
     const { speed } = this;
     if (speed === undefined) return this.leftBehind;
     if (speed >= awaitedShare * offeredRate) return undefined;
-    return speed < leftShare * offeredRate || this.leftBehind !== undefined ? 'slow' : undefined;
+    if (speed < leftShare * offeredRate) return 'slow';
+    // Between the thresholds, the previous decision stays.
+    return this.leftBehind === undefined ? undefined : 'slow';
   }
 
   #rateFor(lagBytes: number): number {

@@ -17,8 +17,9 @@ export interface UnappliedOptions {
 }
 
 /**
- * A longer backlog of committed entries gains nothing. A few small writes still pass while a slow
- * entry is applied.
+ * If more than `backlogEntriesMax` committed entries wait to be applied, accepting more commands
+ * gains no throughput. The pending commands are then limited to `backlogBytesMax`, which still lets
+ * a few small writes pass while a slow entry is applied.
  */
 const backlogEntriesMax = 2;
 const backlogBytesMax = 256 * 1024;
@@ -36,12 +37,14 @@ export class UnappliedBacklog implements Backlog {
   roomBytes(): number {
     const { log, shares, pendingBytesMax } = this.#options;
     const ofLag = log.lagEntries > backlogEntriesMax ? backlogBytesMax : Number.POSITIVE_INFINITY;
-    // With a limit of 0, one command at a time is still taken.
-    return (
-      Math.min(shares.commandBytes, limits.pendingBytesMax, pendingBytesMax(), ofLag) +
-      1 -
-      log.pendingBytes
+    const bytesMax = Math.min(
+      shares.commandBytes,
+      limits.pendingBytesMax,
+      pendingBytesMax(),
+      ofLag,
     );
+    // The extra byte lets one command at a time pass even if the limit is 0.
+    return bytesMax + 1 - log.pendingBytes;
   }
 }
 
@@ -51,13 +54,19 @@ export interface UnsavedOptions {
   readonly shares: Readonly<Pick<MemoryShares, 'unsavedBytes'>>;
 }
 
-/** A low `value-memory` also bounds the changed values beyond it, however large the machine is. */
+/**
+ * Changed values may exceed `value-memory` by this share of it, or by `unsavedBytesMin` if that is
+ * more. Without this bound, a low `value-memory` would be far exceeded on a large machine.
+ */
 const unsavedShare = 1 / 4;
 const unsavedBytesMin = 32 * 1024 * 1024;
 /** Memory is freed only when a write-back ends, so the room has to last about as long as one. */
 const writeBackSecondsMin = 1;
 const writeBackSecondsAtFirst = 4;
-/** A write-back takes ten times as long beside a snapshot, so the estimate falls only slowly. */
+/**
+ * The share of the estimated duration that remains after a faster write-back. The estimate falls
+ * only slowly, because a write-back takes ten times as long while a snapshot is being written.
+ */
 const keptTimeShare = 0.85;
 
 /** Changed values stay in memory until they are written back, even beyond `value-memory`. */
@@ -87,11 +96,9 @@ export class UnsavedBacklog implements Backlog {
     const wait = this.#wait;
     if (wait !== undefined) {
       const hasEnded = savedIndex !== wait.savedIndex;
-      this.#writeBackSeconds = Math.max(
-        writeBackSecondsMin,
-        (hasEnded ? keptTimeShare : 1) * this.#writeBackSeconds,
-        (nowMs - wait.sinceMs) / 1000,
-      );
+      const keptSeconds = (hasEnded ? keptTimeShare : 1) * this.#writeBackSeconds;
+      const waitedSeconds = (nowMs - wait.sinceMs) / 1000;
+      this.#writeBackSeconds = Math.max(writeBackSecondsMin, keptSeconds, waitedSeconds);
       if (!hasEnded && isBeyond) return;
     }
     this.#wait = isBeyond ? { sinceMs: nowMs, savedIndex } : undefined;
@@ -102,10 +109,10 @@ export class UnsavedBacklog implements Backlog {
     const { budget, shares, machine } = this.#options;
     const keptBytes = Math.max(budget.limitBytes, budget.neededBytes);
     const excessBytes = budget.usedBytes - keptBytes;
-    // If all is saved, the excess is that of other groups or of reads, and could hold writes for
-    // ever.
-    const isOurs = machine.savedIndex < machine.appliedIndex;
-    if (excessBytes <= 0 || !isOurs) return Number.POSITIVE_INFINITY;
+    // If this group has saved all its changes, the excess comes from other groups or from reads.
+    // No write-back of this group would free it, so its writes could be held for ever.
+    const hasUnsaved = machine.savedIndex < machine.appliedIndex;
+    if (excessBytes <= 0 || !hasUnsaved) return Number.POSITIVE_INFINITY;
     const ofLimit = Math.max(unsavedBytesMin, unsavedShare * keptBytes);
     return Math.min(shares.unsavedBytes, ofLimit) + 1 - excessBytes;
   }

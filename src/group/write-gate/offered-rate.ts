@@ -1,15 +1,17 @@
 // What clients would write if no follower slowed them, in bytes of log per second.
 //
-// That can be seen only while no follower does, so the last value is remembered meanwhile. It may
-// become outdated: a follower that is awaited while clients are idle would go on slowing a batch
-// job that begins later. So now and then followers are ignored for a moment, to measure again.
+// This rate can be measured only while no follower slows writes, so the last value is remembered
+// meanwhile. It may become outdated. While clients are nearly idle, even a very slow follower
+// sustains enough of their rate to be awaited, and it would go on slowing a batch job that begins
+// later. So now and then followers are ignored for a moment, to measure again. That is a trial.
 
 const averageSeconds = 5;
-/** A rising load has to show before a follower is judged by it. */
+/** A second, shorter average, so that a rising load shows before a follower is judged. */
 const recentSeconds = 1;
 const trialSeconds = 2;
-/** The pause between two trials if the value is evidently too low, and otherwise. */
+/** The time between two trials if the remembered rate is evidently too low. */
 const outdatedPauseSeconds = 20;
+/** Otherwise a trial begins when writes have been delayed for this long. */
 const usualPauseSeconds = 300;
 
 export class OfferedRate {
@@ -34,12 +36,15 @@ export class OfferedRate {
     this.#trialSecondsLeft -= seconds;
     if (delayedBy === undefined) {
       const rate = writtenBytes / seconds;
-      this.#average += (rate - this.#average) * (1 - Math.exp(-seconds / averageSeconds));
-      this.#recent += (rate - this.#recent) * (1 - Math.exp(-seconds / recentSeconds));
+      const averageWeight = 1 - Math.exp(-seconds / averageSeconds);
+      const recentWeight = 1 - Math.exp(-seconds / recentSeconds);
+      this.#average += (rate - this.#average) * averageWeight;
+      this.#recent += (rate - this.#recent) * recentWeight;
       this.#delayedSeconds = Math.max(0, this.#delayedSeconds - seconds);
       return;
     }
     this.#delayedSeconds += seconds;
+    // If a follower that sustains the remembered rate delays writes, clients now offer more.
     const isOutdated = delayedBy >= this.bytesPerSecond;
     const isDue = isOutdated
       ? this.#secondsSinceTrial >= outdatedPauseSeconds

@@ -1,19 +1,19 @@
 // Counts the time for which each backlog has made writes wait, and decides when writes count as
-// slowed. Under load the gate closes for some milliseconds all the time, which is no news.
+// slowed. Under load the gate often closes for some milliseconds, which is not worth reporting.
 
 import { type BacklogName, backlogNames, type WriteDelayReport } from '../../link/index.js';
 
 export interface WriteDelaysOptions {
   /** Writes have been slowed for a while, and the log should say so. */
   readonly onSlowed: (name: BacklogName) => void;
-  /** That has ended. `seconds`: how long it lasted. */
+  /** A slowdown that `onSlowed` has reported is over. `seconds`: how long it lasted. */
   readonly onRecovered: (name: BacklogName, seconds: number) => void;
 }
 
 const periodMs = 1000;
 /** Writes are slowed in a period if they have waited for this share of it. */
 const slowedShare = 0.1;
-/** The log gets a line after so long, and the slowdown is over after so long without delays. */
+/** A slowdown is logged when it has lasted this long, and ends after this long without delays. */
 const lastingMs = 5000;
 
 export class WriteDelays {
@@ -21,8 +21,10 @@ export class WriteDelays {
   readonly #totalMs = new Map<BacklogName, number>();
   /** The backlogs that make writes wait now, and since when. */
   readonly #sinceMs = new Map<BacklogName, number>();
+  /** The current period, with the totals at its start in the order of `backlogNames`. */
   #period: { readonly startMs: number; readonly totalMs: readonly number[] } | undefined;
   #slowdown: { name: BacklogName; readonly startMs: number; lastMs: number } | undefined;
+  /** Whether `onSlowed` was called for `#slowdown`. */
   #isTold = false;
 
   constructor(options: WriteDelaysOptions) {
@@ -36,7 +38,9 @@ export class WriteDelays {
   }
 
   totalMsOf(name: BacklogName, nowMs: number): number {
-    return (this.#totalMs.get(name) ?? 0) + nowMs - (this.#sinceMs.get(name) ?? nowMs);
+    const earlierMs = this.#totalMs.get(name) ?? 0;
+    const sinceMs = this.#sinceMs.get(name) ?? nowMs;
+    return earlierMs + nowMs - sinceMs;
   }
 
   look(nowMs: number): void {
@@ -49,8 +53,9 @@ export class WriteDelays {
     const mostMs = Math.max(...waitedMs);
     if (mostMs < slowedShare * (nowMs - before.startMs)) return this.#endIfOver(nowMs);
     const name = backlogNames[waitedMs.indexOf(mostMs)]!;
-    this.#slowdown = { name, startMs: this.#slowdown?.startMs ?? before.startMs, lastMs: nowMs };
-    if (this.#isTold || nowMs - this.#slowdown.startMs < lastingMs) return;
+    const startMs = this.#slowdown?.startMs ?? before.startMs;
+    this.#slowdown = { name, startMs, lastMs: nowMs };
+    if (this.#isTold || nowMs - startMs < lastingMs) return;
     this.#isTold = true;
     this.#options.onSlowed(name);
   }

@@ -8,7 +8,8 @@
 // one comparison. A write that finds it closed waits in its socket, and gets no error.
 //
 // Indexes and feeds slow only the keys that they cover. A link carries the writes of many clients
-// in order, so the gate passes these limits to the ports, which enforce them.
+// in order, so holding one write here would also hold the writes to other keys behind it. The gate
+// therefore passes these limits to the ports, which know the clients and enforce them.
 
 import type { Clock, Timers } from '../../../raft/internal.js';
 import type { WriteLimit } from '../../../sqlite-sm/internal.js';
@@ -17,7 +18,9 @@ import { WriteDelays, type WriteDelaysOptions } from './write-delays.js';
 
 export interface Backlog {
   readonly name: BacklogName;
-  /** How many more bytes may enter the log now. A single command of any size passes above 0. */
+  /**
+   * How many more bytes may enter the log now. While it is above 0, a command of any size passes.
+   */
   roomBytes(): number;
   readonly bytesPerSecond: number;
 }
@@ -45,6 +48,7 @@ export class WriteGate {
   readonly #log: WriteGateOptions['log'];
   readonly #delays: WriteDelays;
   readonly #keyLimits = new Map<BacklogName, WriteLimit>();
+  /** Writes pass without a new decision while `proposedBytes` of the log is below this. */
   #openUntil = 0;
   /** What the rate allows, as of the last decision. It is negative after a large command. */
   #creditBytes = 0;
@@ -61,30 +65,34 @@ export class WriteGate {
     this.#delays = new WriteDelays(options);
   }
 
-  /** Asked before each write. After `true`, `onOpen` follows. */
+  /** To be called before each write. If it returns true, the write waits for `onOpen`. */
   holdsWrites(): boolean {
-    return this.#log.proposedBytes >= this.#openUntil && (this.isThrottling || this.#decide());
+    if (this.#log.proposedBytes < this.#openUntil) return false;
+    if (this.isThrottling) return true;
+    return this.#decide();
   }
 
   /**
-   * The gate stays closed until its timer opens it. Otherwise writes that have just arrived would
-   * use the rate as it accrues, and those that wait would starve. Unapplied commands are different:
-   * each applied entry makes room, and is followed by a turn for those that wait.
+   * While this is true, only the timer can open the gate. If each new write caused a decision, new
+   * writes would use up the rate as it accrues, and the waiting ones would starve. The backlog of
+   * unapplied commands needs no such rule: each applied entry makes room, and the waiting writes
+   * are tried again right after it.
    */
   get isThrottling(): boolean {
     return this.#closedBy !== undefined && this.#closedBy !== 'unapplied';
   }
 
   /**
-   * A batch of two-phase commits cannot wait in line, because it has locks in other groups. It is
-   * deferred instead, but only if earlier batches have run far ahead of the rate, and then until
-   * the gate has been open for others.
+   * Whether a batch of two-phase commits has to be tried again later. It cannot wait in line like
+   * other writes, because it holds locks in other groups. So it may pass a closed gate, unless
+   * writes are stopped altogether or have run more than `batchDebtSeconds` ahead of the rate. From
+   * then on batches are held until the gate opens, or they could starve the waiting writes.
    */
   holdsBatches(): boolean {
     return this.holdsWrites() && this.#areBatchesHeld;
   }
 
-  /** A backlog may have less room than it said. */
+  /** Makes the next write ask the backlogs again, because one may have less room than it said. */
   reconsider(): void {
     this.#openUntil = 0;
   }
@@ -124,7 +132,8 @@ export class WriteGate {
   #decide(): boolean {
     const { backlogs, clock } = this.#options;
     const nowMs = clock.monotonicMs();
-    let [roomBytes, rate] = [grantBytesMax, Number.POSITIVE_INFINITY];
+    let roomBytes = grantBytesMax;
+    let rate = Number.POSITIVE_INFINITY;
     let fullest: BacklogName | undefined;
     let slowest: BacklogName | undefined;
     for (const backlog of backlogs) {
@@ -137,7 +146,8 @@ export class WriteGate {
     }
     const creditBytes = this.#earn(rate, nowMs);
     const closedBy = fullest ?? (creditBytes > 0 ? undefined : slowest);
-    this.#openUntil = closedBy ? 0 : this.#log.proposedBytes + Math.min(roomBytes, creditBytes);
+    const grantedBytes = Math.min(roomBytes, creditBytes);
+    this.#openUntil = closedBy ? 0 : this.#log.proposedBytes + grantedBytes;
     const isStopped = rate === 0 || (fullest !== undefined && fullest !== 'unapplied');
     const isInDebt = creditBytes < -batchDebtSeconds * rate;
     this.#areBatchesHeld =
@@ -151,7 +161,7 @@ export class WriteGate {
     return closedBy !== undefined;
   }
 
-  /** Returns the bytes that the rate allows now. */
+  /** Updates the credit, which is a token bucket. Returns the bytes that the rate allows now. */
   #earn(rate: number, nowMs: number): number {
     const spentBytes = this.#log.proposedBytes - this.#decidedAtBytes;
     const seconds = (nowMs - this.#decidedAtMs) / 1000;
@@ -161,15 +171,18 @@ export class WriteGate {
       this.#creditBytes = grantBytesMax;
       return rate;
     }
+    // At the first decision `seconds` is infinite, and 0 times infinity would be NaN.
     const earnedBytes = rate === 0 ? 0 : rate * seconds;
-    this.#creditBytes = Math.min(this.#creditBytes - spentBytes + earnedBytes, rate * burstSeconds);
+    const balanceBytes = this.#creditBytes - spentBytes + earnedBytes;
+    this.#creditBytes = Math.min(balanceBytes, rate * burstSeconds);
     return this.#creditBytes;
   }
 
   #retryLater(): void {
     this.#cancelRetry ??= this.#options.timers.after(retryMs, () => {
       this.#cancelRetry = undefined;
-      if (!this.#decide()) this.#options.onOpen();
+      const isClosed = this.#decide();
+      if (!isClosed) this.#options.onOpen();
     });
   }
 }
