@@ -150,8 +150,9 @@ export function checkDurable(
   { directory, durableFrames }: Pick<JournalOptions, 'directory' | 'durableFrames'>,
   { last, nextFrameNumber }: Pick<ScanResult, 'last' | 'nextFrameNumber'>,
 ): void {
-  // A start may have ended between beginning a segment for a copy of the last frame and writing the
-  // copy. Then the next number is that of the last frame, which is still there.
+  // Each start writes the last frame again under its old number (recovery.ts). If a start crashed
+  // after it had created a segment for that copy, the empty segment expects the old number next.
+  // The original frame is still there, so the log has lost nothing.
   const lastFrameNumber = Math.max(nextFrameNumber - 1, last?.frame.frameNumber ?? 0);
   if (durableFrames === undefined || lastFrameNumber >= durableFrames) return;
   throw new RaftError(

@@ -44,7 +44,10 @@ export function collectYoungGarbage(): void {
   collector()({ type: 'minor' });
 }
 
-/** Fetched bytes become garbage about three times: as a message, as a value and as a reply. */
+/**
+ * Young garbage is collected after so many bytes of cold values were read from disk. That is about
+ * three times as much garbage: the message from the reading thread, the value, and the reply.
+ */
 const fetchedBytesMax = 4 * 1024 * 1024;
 let fetchedBytes = 0;
 

@@ -35,7 +35,7 @@ export function sizeText(bytes: number): string {
   return at < 0 ? `${bytes}` : `${bytes / 1024 ** (at + 1)}${'kmgt'[at]}b`;
 }
 
-/** With its unit. Empty when there is none. */
+/** The default value with its unit. Empty for an option whose default is the empty string. */
 export function defaultText({ type, unit, default: value }: OptionRow): string {
   if (type === 'memory' || type === 'outputLimits') {
     return `${value}`.replace(/\d+/g, (bytes) => sizeText(Number(bytes)));

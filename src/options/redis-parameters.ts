@@ -131,7 +131,7 @@ const fixed: Readonly<Record<string, RedisParameter>> = {
   },
   'tls-client-cert-file': {
     ...always,
-    meaning: 'A server shows other servers the certificate that it shows clients',
+    meaning: 'Servers need no certificates among themselves: see `bus-secret`',
   },
   'tls-cluster': {
     takes: 'same',

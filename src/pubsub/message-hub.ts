@@ -109,7 +109,7 @@ export class MessageHub implements MessageExchange {
     const number = this.#expectAnswers(
       (ofServer) => {
         const isAnswer = Array.isArray(ofServer) && ofServer.every(Array.isArray);
-        if (!isAnswer) throw new FrameError('an answer is none');
+        if (!isAnswer) throw new FrameError('an answer is malformed');
         for (const answer of ofServer as readonly Reply[]) elsewhere.push(answer);
       },
       () => here.close(),

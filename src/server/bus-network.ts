@@ -15,7 +15,10 @@ export function busNetwork(secrets: readonly string[], log: Logger): EncryptedNe
   });
 }
 
-/** `mapOf`: for a server with the option `founders`, whose peers need to know more. */
+/**
+ * `mapOf` is given with the option `founders`. The introduction then also lists the present and the
+ * replaced servers, so that a founder with an empty directory can tell whether it was a member.
+ */
 export function introductions(
   identity: Identity,
   network: EncryptedNetwork,

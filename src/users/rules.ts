@@ -30,7 +30,8 @@ export const userLimits = {
 
 /**
  * What may be given at once: each word is compared with those before it, and all go into the log.
- * The text of the largest user has less, although it also names what is not allowed.
+ * The limits are generous, so that ACL SETUSER accepts the line that ACL LIST prints for the
+ * largest user, although that line also names the commands that the user may not run.
  */
 const given = { words: 4 * userLimits.rules, bytes: 4 * userLimits.textBytes } as const;
 

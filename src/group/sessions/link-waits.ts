@@ -57,7 +57,11 @@ interface Wait {
   state: 'kept' | 'delegated' | 'recalled';
   /** Its attempts that are not applied yet. */
   attemptCount: number;
-  /** One of them follows a call, so an error is for the client. Otherwise the client waits on. */
+  /**
+   * One of them was appended because the key has something for the client, so its error must reach
+   * the client. Other attempts are appended behind a write that only may feed the key. If those
+   * fail, the client waits on.
+   */
   isCalled: boolean;
   hasFailed: boolean;
 }
@@ -67,7 +71,10 @@ interface Wait {
  * would be lost. A proxy with delegated waits pings three times a second.
  */
 const silenceMsMax = 1000;
-/** Bounds what a pipeline of scripts that add nothing can bring into the log. */
+/**
+ * An attempt is appended behind each write that may feed the key, such as a script that names it.
+ * Without this limit, a long pipeline of scripts that push nothing would get one for each script.
+ */
 const attemptsMax = 16;
 
 export class LinkWaits {
