@@ -177,7 +177,13 @@ describe('Disks of a fixed size', () => {
     assert.equal((await runHolt(['backup', '--connect', server.address, '--to', backup])).code, 0);
     assert.equal(await client.call('FLUSHALL'), 'OK');
     assert.equal(await client.call('SET', 'newer', '1'), 'OK');
+    assert.equal(await server.call('SAVE'), 'OK');
     const free = fill(server, 20);
+    // The server gives up its history and shrinks its database, which would make room for the undo.
+    await eventually('the disk cannot hold the data', async () => {
+      fill(server, 20);
+      return Number((await server.info()).get('disk_usable_bytes')) < 60 * MiB;
+    });
     const undo = () =>
       runHolt(['undo', '--from', backup, '--connect', server.baseAddress, '--yes']);
     const refused = await undo();
