@@ -19,6 +19,7 @@ import { type DecodedTransaction, decodeRecord } from '../../base/command-codec.
 import { DrawnNumbers } from '../../base/drawn-numbers.js';
 import { idOfKey } from '../../base/named-key.js';
 import { RowTooLongError, rowTooLong } from '../../base/row-limit.js';
+import { featureVersions } from '../../base/versions.js';
 import { arityFits, type Command, type CommandTable } from '../../keyspace/command-api/table.js';
 import type { SlotLock } from '../../keyspace/group-state/two-phase-state.js';
 import { meetsCondition } from '../../keyspace/key-conditions.js';
@@ -207,7 +208,9 @@ class RunningDryRun {
     if (keyspace.findLive(name) >= 0) keyspace.touch(name);
     const entry = keyspace.keys.find(name);
     const version = entry < 0 ? 1 : applyVersionOfType(keyspace.keys.type(entry));
-    if (version > this.#options.coordinatorVersion) throw new NewerTypeError();
+    // Every coordinator knows the types that are older than two-phase commits.
+    const known = Math.max(this.#options.coordinatorVersion, featureVersions.twoPhaseCommit);
+    if (version > known) throw new NewerTypeError();
     this.contents.add({ db, name });
   }
 

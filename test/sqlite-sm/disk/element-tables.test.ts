@@ -18,10 +18,10 @@ describe('The gathered changes of elements', () => {
   afterEach(() => database.close());
 
   /** Returns how many rows are left before the end of the write-back, and after it. */
-  function removeAll(typeCode: number, table: string): unknown[] {
+  function removeAll(typeCode: number, table: string, content: string): unknown[] {
     database.execute(`WITH RECURSIVE numbers (number) AS
       (SELECT 1 UNION ALL SELECT number + 1 FROM numbers LIMIT ${count})
-      INSERT INTO ${table} SELECT 7, number, x'61' FROM numbers`);
+      INSERT INTO ${table} SELECT 7, number, ${content} FROM numbers`);
     const log = new ElementLog();
     for (let number = 1; number <= count; number++) log.remove(typeCode, 7, number);
     for (const rows of log.take()) tables.write(rows);
@@ -32,12 +32,12 @@ describe('The gathered changes of elements', () => {
   }
 
   it('are written early if they are the pops of one list', () => {
-    const [before, after] = removeAll(listCode, 'list_items');
+    const [before, after] = removeAll(listCode, 'list_items', "x'61'");
     assert(Number(before) < count / 4, `${before} rows`);
     assert.equal(after, 0);
   });
 
   it('wait for their sorting otherwise', () => {
-    assert.deepEqual(removeAll(setCode, 'set_members'), [count, 0]);
+    assert.deepEqual(removeAll(setCode, 'set_members', "x'61', NULL"), [count, 0]);
   });
 });

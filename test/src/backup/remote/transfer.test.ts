@@ -191,7 +191,7 @@ describe('A backup in a bucket', () => {
   });
 
   it('has no code in the bundles of a server', () => {
-    const bundles = join(import.meta.dirname, '../../../bundles');
+    const bundles = join(import.meta.dirname, '../../../../bundles');
     const all = fs.readdirSync(bundles);
     const textOf = (name: string) => fs.readFileSync(join(bundles, name), 'latin1');
     // Commands load this chunk to read an archive, and nothing else may refer to it.
