@@ -4,7 +4,9 @@
 const paddedWidthMax = 100;
 
 export function table(rows: readonly (readonly string[])[]): string[] {
-  const widths = rows[0]!.map((_, at) => Math.max(...rows.map((row) => row[at]!.length)));
+  const widths = rows[0]!.map((_, at) =>
+    rows.reduce((width, row) => Math.max(width, row[at]!.length), 0),
+  );
   return rows.map((row) =>
     row
       .map((text, at) => text.padEnd(Math.min(widths[at]!, paddedWidthMax)))
