@@ -8,6 +8,7 @@
 //
 // With `min-free-disk 0` nothing is refused or slowed, and only history and spares give way.
 
+import assert from 'node:assert/strict';
 import type { LogDiskUse } from '../../../raft/internal.js';
 import { CapacityGauge } from './capacity-gauge.js';
 import type { ClaimRow } from './claim-table.js';
@@ -40,6 +41,12 @@ export interface DiskReading {
   readonly log: LogDiskUse;
   readonly historyBytes: number;
   readonly logRate: number;
+  /** The log after the newest snapshot. */
+  readonly tailBytes: number;
+  /** How long a snapshot of this replica usually takes. */
+  readonly snapshotSeconds: number;
+  /** For how long this replica has been taking a snapshot; undefined if it takes none. */
+  readonly takingSeconds: number | undefined;
 }
 
 export interface DiskAccountOptions {
@@ -164,6 +171,13 @@ export class DiskAccount {
     if (this.#isLow !== wasLow) this.#options.onLowChange(this.#isLow);
   }
 
+  /** Tells the other replicas at once. They might otherwise begin theirs before the next update. */
+  onSnapshotBegun(): void {
+    assert(this.#balance !== undefined, 'The keeper begins snapshots only after an update');
+    const { own } = this.#balance;
+    this.#options.row.exchange({ ...own, takingCount: 1, takingBytes: own.databaseBytes });
+  }
+
   /**
    * Why there is no space for a snapshot of this replica, as the end of a sentence; undefined when
    * there is. That happens only if another program or an earlier release has taken the reservation.
@@ -228,6 +242,7 @@ function claimsOf(reading: DiskReading, databaseBytes: number): Claims {
   const snapshotGrowthBytes = Math.max(0, databaseBytes - reading.newestSnapshotBytes);
   const ofSnapshots = keptSnapshotBytes + (unfinishedBytes ?? 0);
   const ofLog = log.closedBytes + log.openBytes + log.spareBytes;
+  const isTaking = reading.takingSeconds !== undefined;
   return {
     usedBytes: liveBytes + walBytes + ofSnapshots + ofLog + historyBytes,
     databaseBytes,
@@ -237,6 +252,12 @@ function claimsOf(reading: DiskReading, databaseBytes: number): Claims {
     spareBytes: log.spareBytes,
     writingBytes: unfinishedBytes === undefined ? 0 : Math.max(0, liveBytes - unfinishedBytes),
     logRate: reading.logRate,
+    logRateSquared: reading.logRate ** 2,
+    logPerSnapshotBytes: reading.logRate * reading.snapshotSeconds,
+    longestTailBytes: reading.tailBytes,
+    takingCount: Number(isTaking),
+    takingBytes: isTaking ? databaseBytes : 0,
+    takingSeconds: reading.takingSeconds ?? 0,
     withLogCount: Number(log.closedBytes > 0),
     growingCount: Number(reading.logRate >= growingRateMin),
     replicaCount: 1,

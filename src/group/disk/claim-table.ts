@@ -55,7 +55,11 @@ export class ClaimTable {
         for (let other = 0; other < rowCount; other += 1) {
           const start = other * rowLength;
           if (other === row || isTaken[other] === 0 || cells[start] !== device) continue;
-          for (const [at, name] of claimNames.entries()) total[name] += cells[start + 1 + at]!;
+          for (const [at, name] of claimNames.entries()) {
+            const claim = cells[start + 1 + at]!;
+            total[name] =
+              name === 'longestTailBytes' ? Math.max(total[name], claim) : total[name] + claim;
+          }
         }
         return total;
       },

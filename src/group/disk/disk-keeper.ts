@@ -22,17 +22,14 @@ import type { Backlog } from '../write-gate/write-gate.js';
 import { type Balance, DiskAccount, type DiskReading } from './account.js';
 import type { ClaimRow } from './claim-table.js';
 import {
-  assumedSnapshotSeconds,
-  averageOf,
-  isComparable,
   isPastSoftLimit,
   lastingBytesPerSecond,
   logBytesPerSecond,
   needsSnapshot,
-  type SnapshotAverage,
   type SnapshotTiming,
-  scaledSeconds,
 } from './log-pace.js';
+import { SnapshotTimes } from './snapshot-times.js';
+import { SnapshotTurns, sharedTiming } from './snapshot-turns.js';
 
 /** What only the file system can tell. */
 export type Measured = Pick<
@@ -90,11 +87,6 @@ const tightShare = 0.4;
 const exhaustedShare = 1 / 32;
 /** A snapshot that has failed is tried again this soon, because writes depend on it. */
 const retryMs = 5000;
-/**
- * The first snapshot that is timed is often a quick one before the load. So it lowers the expected
- * time only to this share of the assumed time.
- */
-const keptAssumptionShare = 0.5;
 const rateSeconds = 2;
 /** A copy yields to clients until the log comes this close to the rate at which they are slowed. */
 const hurryFactor = 1.25;
@@ -112,6 +104,8 @@ export class DiskKeeper implements LogSpace, Backlog {
   /** A snapshot has ended since the last measurement, which still counts its predecessor. */
   isOutdated = false;
   readonly #options: DiskKeeperOptions;
+  readonly #times = new SnapshotTimes();
+  readonly #turns = new SnapshotTurns();
   #parts: KeptParts | undefined;
   #isMeasuring = false;
   #measuredAtMs = Number.NEGATIVE_INFINITY;
@@ -119,9 +113,10 @@ export class DiskKeeper implements LogSpace, Backlog {
   #measuredIndex: number;
   #measuredProposedBytes = 0;
   #logRate = 0;
+  /** How fast the logs of all replicas could grow without running out of room. */
+  #lastingRate = Number.POSITIVE_INFINITY;
   #begunAtMs = Number.NEGATIVE_INFINITY;
   #stuckSinceMs: number | undefined;
-  #timed: SnapshotAverage | undefined;
 
   constructor(options: DiskKeeperOptions) {
     this.#options = options;
@@ -179,9 +174,11 @@ export class DiskKeeper implements LogSpace, Backlog {
     return limits !== undefined && isPastSoftLimit(limits);
   }
 
-  /** The log grows almost as fast as it may, so writes depend on the speed of snapshots. */
+  /** The logs grow almost as fast as they may, so writes depend on the speed of snapshots. */
   get isHurried(): boolean {
-    return this.bytesPerSecond <= hurryFactor * this.#logRate;
+    return (
+      Number.isFinite(this.bytesPerSecond) && this.#lastingRate <= hurryFactor * this.#totalRate
+    );
   }
 
   /**
@@ -189,27 +186,17 @@ export class DiskKeeper implements LogSpace, Backlog {
    * nothing slows them yet proves little: a fast log passes its soft limit within seconds.
    */
   get hasTimeToSpare(): boolean {
-    const { limits, roomBytes, isLow } = this.account;
-    if (this.#logRate === 0 || this.#parts === undefined) return false;
-    if (limits === undefined || isLow) return true;
-    const lastingRate = lastingBytesPerSecond(limits, roomBytes, this.#timingOf(limits));
-    return lastingRate >= spareFactor * this.#logRate;
+    return this.#totalRate > 0 && this.#lastingRate >= spareFactor * this.#totalRate;
+  }
+
+  /** How fast the logs of all replicas grow. */
+  get #totalRate(): number {
+    return this.account.balance?.total.logRate ?? 0;
   }
 
   onSnapshotTaken(bytes: number, milliseconds: number): void {
-    const { limits } = this.account;
     this.isOutdated = true;
-    const seconds = milliseconds / 1000;
-    const earlier = this.#timedFor(limits?.own.databaseBytes ?? bytes);
-    const assumedSeconds = limits === undefined ? 0 : assumedSnapshotSeconds(limits);
-    this.#timed =
-      earlier === undefined
-        ? { seconds: Math.max(seconds, keptAssumptionShare * assumedSeconds), bytes, count: 1 }
-        : averageOf(earlier, { seconds, bytes });
-  }
-
-  #timedFor(databaseBytes: number): SnapshotAverage | undefined {
-    return this.#timed && isComparable(this.#timed, databaseBytes) ? this.#timed : undefined;
+    this.#times.onTaken(this.account.balance, bytes, milliseconds / 1000);
   }
 
   #hasLessRoomThan(share: number): boolean {
@@ -230,12 +217,12 @@ export class DiskKeeper implements LogSpace, Backlog {
     // A disk that does not answer is asked once, and not again and again.
     if (this.#isMeasuring || this.#parts === undefined) return;
     this.#isMeasuring = true;
-    const timed = this.#timed;
+    const snapshotCount = this.#times.count;
     this.#options.measure(this.#hasUnfinished, (found) => {
       this.#isMeasuring = false;
       if (this.#parts === undefined || found === undefined) return;
       // Another snapshot may have ended while the disk was being asked.
-      this.isOutdated = timed !== this.#timed;
+      this.isOutdated = snapshotCount !== this.#times.count;
       this.#update(found, this.#parts);
       this.#giveWay(this.account.balance!, this.#parts);
       this.#shortenLog(this.#parts);
@@ -259,6 +246,7 @@ export class DiskKeeper implements LogSpace, Backlog {
     this.#measuredProposedBytes = node.proposedBytes;
     const supersededBytes = bytesOf(store.superseded);
     const { account } = this;
+    const { logBytes, takingMs } = node.snapshotStatus;
     const reading = {
       ...found,
       // It may have been published while it was measured.
@@ -270,30 +258,29 @@ export class DiskKeeper implements LogSpace, Backlog {
       log: journal.diskUse,
       historyBytes: history.byteLength + supersededBytes,
       logRate: this.#logRate,
+      tailBytes: logBytes,
+      snapshotSeconds: this.#times.expectedSeconds(account.balance),
+      takingSeconds: takingMs === undefined ? undefined : takingMs / 1000,
     };
     account.update(reading, nowMs);
+    this.#times.update(account.balance!, seconds, this.isHurried);
     const { limits } = account;
-    const isLimited = limits !== undefined && !account.isLow;
     this.takesCommands = account.takesCommands;
+    let ownRate = Number.POSITIVE_INFINITY;
+    this.#lastingRate = Number.POSITIVE_INFINITY;
+    if (limits !== undefined && !account.isLow) {
+      const timing = this.#timingOf(limits);
+      ownRate = logBytesPerSecond(limits, account.roomBytes, timing);
+      this.#lastingRate = lastingBytesPerSecond(limits, account.roomBytes, timing);
+    }
     this.report = {
-      logBytesPerSecond: isLimited
-        ? logBytesPerSecond(limits, account.roomBytes, this.#timingOf(limits))
-        : Number.POSITIVE_INFINITY,
+      logBytesPerSecond: ownRate,
       disk: !account.isLow ? 'ok' : this.takesCommands ? 'low' : 'full',
     };
   }
 
   #timingOf(balance: Balance): SnapshotTiming {
-    const { node, followers } = this.#parts!;
-    const timed = this.#timedFor(balance.own.databaseBytes);
-    return {
-      expectedSeconds:
-        timed === undefined
-          ? assumedSnapshotSeconds(balance)
-          : scaledSeconds(timed, balance.reading.liveBytes),
-      elapsedSeconds: (node.snapshotStatus.takingMs ?? 0) / 1000,
-      transferSeconds: followers.transferSeconds,
-    };
+    return { ...sharedTiming(balance), transferSeconds: this.#parts!.followers.transferSeconds };
   }
 
   // ---------------------------------------------------------------------------- acting
@@ -319,17 +306,22 @@ export class DiskKeeper implements LogSpace, Backlog {
     const { machine, clock } = this.#options;
     const { isTaking, lastError } = node.snapshotStatus;
     if (isTaking && this.isHurried) machine.hurrySnapshot();
-    const reason = limits && !isTaking && this.#whySnapshot(limits);
-    const hasNoRoom = reason && this.account.whyNoRoomFor(limits.reading.liveBytes) !== undefined;
+    const reason = limits === undefined || isTaking ? undefined : this.#whySnapshot(limits);
+    const liveBytes = limits?.reading.liveBytes ?? 0;
+    const hasNoRoom = reason !== undefined && this.account.whyNoRoomFor(liveBytes) !== undefined;
     const nowMs = clock.monotonicMs();
     // The disk may be low only because the log has filled it, as 0.23.2 left it.
     const isStuck = hasNoRoom && this.account.fitsData;
     this.#stuckSinceMs = isStuck ? (this.#stuckSinceMs ?? nowMs) : undefined;
     if (this.#stuckSinceMs !== undefined) return onStuck(nowMs - this.#stuckSinceMs);
-    if (!reason || hasNoRoom) return;
-    if (lastError !== undefined && nowMs - this.#begunAtMs < retryMs) return;
+    const awaitsRetry = lastError !== undefined && nowMs - this.#begunAtMs < retryMs;
+    if (limits === undefined || reason === undefined || hasNoRoom || awaitsRetry) {
+      return this.#turns.onUnneeded();
+    }
+    if (!this.#turns.isOurs(limits, nowMs)) return;
     this.#begunAtMs = nowMs;
     node.takeSnapshotEarly(reason);
+    if (node.snapshotStatus.isTaking) this.account.onSnapshotBegun();
   }
 
   #whySnapshot(limits: Balance): string | undefined {

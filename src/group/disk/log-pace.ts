@@ -11,7 +11,7 @@
 import type { Balance } from './account.js';
 
 export interface SnapshotTiming {
-  /** How long a snapshot of this replica usually takes. */
+  /** How long a snapshot usually takes. It is longer if replicas take turns (`turnFactor`). */
   readonly expectedSeconds: number;
   /** Of the one under way; 0 without one. */
   readonly elapsedSeconds: number;
@@ -44,7 +44,7 @@ const slowFactor = 1.875;
 /** Room for this share of its time is left even then, so that the rate can fall gradually. */
 const lateShare = 1 / 3;
 /** Together: the room is to last this many times as long as a snapshot is expected to take. */
-const lastingFactor = (1 + lateShare) * slowFactor;
+export const lastingFactor = (1 + lateShare) * slowFactor;
 /** A snapshot begins this much before the room would lower the rate, or it always would. */
 const beginFactor = 1.1;
 /** The expected time follows about this many snapshots. */
@@ -52,9 +52,8 @@ const averagedCount = 8;
 /** Until one was timed: a write-back, a copy and a check, beside a heavy load. */
 const assumedBytesPerSecond = 40 * 1024 * 1024;
 
-/** The groups of a server share the threads for snapshots, and often begin theirs together. */
-export function assumedSnapshotSeconds({ total }: Balance): number {
-  return 1 + total.databaseBytes / assumedBytesPerSecond;
+export function assumedSnapshotSeconds(databaseBytes: number): number {
+  return 1 + databaseBytes / assumedBytesPerSecond;
 }
 
 /** A time says little about a database that has grown or shrunk much since. */
@@ -103,21 +102,25 @@ export function needsSnapshot(balance: Balance, { expectedSeconds }: SnapshotTim
 /** `roomBytes`: as `DiskAccount.roomBytes`. */
 export function logBytesPerSecond(balance: Balance, roomBytes: number, timing: SnapshotTiming) {
   if (roomBytes > 0 && !isPastSoftLimit(balance)) return Number.POSITIVE_INFINITY;
-  return lastingBytesPerSecond(balance, roomBytes, timing);
-}
-
-/** The rate at which the room lasts. It applies to writes only above the soft limit. */
-export function lastingBytesPerSecond(balance: Balance, roomBytes: number, timing: SnapshotTiming) {
-  if (roomBytes <= 0) return 0;
-  const { own, total, allowanceBytes } = balance;
-  const { expectedSeconds, elapsedSeconds, transferSeconds } = timing;
-  const plannedSeconds = Math.max(slowFactor * expectedSeconds, elapsedSeconds);
-  const leftSeconds = Math.max(plannedSeconds - elapsedSeconds, transferSeconds);
-  const ofServer = Math.min(
-    roomBytes / (leftSeconds + lateShare * plannedSeconds),
-    (cycleShare * Math.max(allowanceBytes, roomBytes)) / expectedSeconds,
-  );
+  const { own, total } = balance;
+  const ofServer = lastingBytesPerSecond(balance, roomBytes, timing);
   // A replica gets an equal share, and whatever the others leave.
   const othersRate = total.logRate - own.logRate;
   return Math.max(ofServer / Math.max(1, total.growingCount), ofServer - othersRate);
+}
+
+/**
+ * The rate of all logs of the server at which the room lasts. It applies to writes only above the
+ * soft limit.
+ */
+export function lastingBytesPerSecond(balance: Balance, roomBytes: number, timing: SnapshotTiming) {
+  if (roomBytes <= 0) return 0;
+  const { allowanceBytes } = balance;
+  const { expectedSeconds, elapsedSeconds, transferSeconds } = timing;
+  const plannedSeconds = Math.max(slowFactor * expectedSeconds, elapsedSeconds);
+  const leftSeconds = Math.max(plannedSeconds - elapsedSeconds, transferSeconds);
+  return Math.min(
+    roomBytes / (leftSeconds + lateShare * plannedSeconds),
+    (cycleShare * Math.max(allowanceBytes, roomBytes)) / expectedSeconds,
+  );
 }

@@ -8,7 +8,10 @@
 
 const MiB = 1024 * 1024;
 
-/** What a replica has and needs on the disk. The claims of several replicas add up. */
+/**
+ * What a replica has and needs on the disk. The claims of several replicas add up, except for
+ * `longestTailBytes`, of which the largest counts.
+ */
 export interface Claims {
   /** All its files that are counted below, as they are now. */
   readonly usedBytes: number;
@@ -25,6 +28,16 @@ export interface Claims {
   readonly writingBytes: number;
   /** How fast the log has grown lately, per second. */
   readonly logRate: number;
+  /** Its sum shows whether the writes are spread over the replicas, or go mostly to one. */
+  readonly logRateSquared: number;
+  /** What the log grows by, at that rate, in the usual time of one snapshot of this replica. */
+  readonly logPerSnapshotBytes: number;
+  /** The log after the newest snapshot, which the next one would free. */
+  readonly longestTailBytes: number;
+  /** The snapshots under way: their number, the size of their databases, and their time so far. */
+  readonly takingCount: number;
+  readonly takingBytes: number;
+  readonly takingSeconds: number;
   /** The number of replicas that have full segments, and of those whose log grows. */
   readonly withLogCount: number;
   readonly growingCount: number;
@@ -40,6 +53,12 @@ export const claimNames = [
   'spareBytes',
   'writingBytes',
   'logRate',
+  'logRateSquared',
+  'logPerSnapshotBytes',
+  'longestTailBytes',
+  'takingCount',
+  'takingBytes',
+  'takingSeconds',
   'withLogCount',
   'growingCount',
   'replicaCount',

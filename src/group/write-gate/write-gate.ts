@@ -37,9 +37,17 @@ export interface WriteGateOptions extends WriteDelaysOptions {
 
 /** The backlogs are asked again after this much log at the latest. */
 const grantBytesMax = 64 * 1024;
-/** Unused rate is kept for so long, because timers are late and writes come in batches. */
-const burstSeconds = 0.05;
+/** How often a gate that a hard limit has closed asks the backlogs again. */
 const retryMs = 5;
+/**
+ * A gate that keeps writes to a rate opens only this often, so that the waiting writes form a few
+ * large entries. An entry costs as much as tens of commands. With one every few milliseconds, slowed
+ * writes would take as much processor time as at full speed, and starve the snapshot that they wait
+ * for.
+ */
+const pacedRetryMs = 25;
+/** Unused rate is kept for so long, because timers are late and writes come in batches. */
+const burstSeconds = 0.07;
 /** A batch of two-phase commits may take the rate of this much time in advance. */
 const batchDebtSeconds = 0.1;
 
@@ -157,7 +165,7 @@ export class WriteGate {
       if (closedBy !== undefined) this.#delays.set(closedBy, true, nowMs);
       this.#closedBy = closedBy;
     }
-    if (closedBy !== undefined) this.#retryLater();
+    if (closedBy !== undefined) this.#retryAfter(fullest === undefined ? pacedRetryMs : retryMs);
     return closedBy !== undefined;
   }
 
@@ -178,8 +186,8 @@ export class WriteGate {
     return this.#creditBytes;
   }
 
-  #retryLater(): void {
-    this.#cancelRetry ??= this.#options.timers.after(retryMs, () => {
+  #retryAfter(delayMs: number): void {
+    this.#cancelRetry ??= this.#options.timers.after(delayMs, () => {
       this.#cancelRetry = undefined;
       const isClosed = this.#decide();
       if (!isClosed) this.#options.onOpen();

@@ -31,6 +31,9 @@ class Replica {
     spareBytes: 0,
     historyBytes: 0,
     logRate: 0,
+    tailBytes: 0,
+    snapshotSeconds: 20,
+    takingSeconds: undefined as number | undefined,
   };
 
   constructor(diskBytes: number, table = new ClaimTable(), device = 1) {

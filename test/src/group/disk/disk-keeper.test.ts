@@ -30,7 +30,11 @@ function keeperOf({ logBytes = GiB, logRate = 0 } = {}): DiskKeeper {
     clock: { monotonicMs: () => nowMs },
     onLowChange: () => {},
   } as never);
-  const node = { proposedBytes: 0, snapshotStatus: { isTaking: false }, compactLog: () => {} };
+  const node = {
+    proposedBytes: 0,
+    snapshotStatus: { isTaking: false, logBytes },
+    compactLog: () => {},
+  };
   keeper.start({ node, followers: { transferSeconds: 0 } } as never);
   return keeper;
 }

@@ -58,6 +58,19 @@ describe('The write gate', () => {
     }
   });
 
+  it('lets slowed writes in together, so that they do not get an entry each', () => {
+    const { world, log, flood, writers } = gateWith(2 * MiB);
+    flood();
+    const writesAtOnce: number[] = [];
+    writers.onOpen = () => {
+      const before = log.proposedBytes;
+      flood();
+      writesAtOnce.push((log.proposedBytes - before) / 4096);
+    };
+    world.run(1000);
+    assert(writesAtOnce.length > 0 && Math.min(...writesAtOnce) >= 10, `${writesAtOnce}`);
+  });
+
   it('stays closed at a hard limit, and opens by itself', () => {
     const { world, log, seen, flood } = gateWith(Infinity);
     seen.roomBytes = MiB;
