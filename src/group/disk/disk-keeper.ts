@@ -263,7 +263,7 @@ export class DiskKeeper implements LogSpace, Backlog {
       takingSeconds: takingMs === undefined ? undefined : takingMs / 1000,
     };
     account.update(reading, nowMs);
-    this.#times.update(account.balance!, seconds, this.isHurried);
+    this.#times.update(account.balance!, seconds, this.hasTimeToSpare);
     const { limits } = account;
     this.takesCommands = account.takesCommands;
     let ownRate = Number.POSITIVE_INFINITY;

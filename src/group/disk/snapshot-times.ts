@@ -29,13 +29,17 @@ export class SnapshotTimes {
   #othersSeconds = 0;
   #yieldedSeconds = 0;
 
-  /** To be called with each new balance, `seconds` after the previous one. */
-  update({ own, total }: Balance, seconds: number, isHurried: boolean): void {
+  /**
+   * To be called with each new balance, `seconds` after the previous one. `isYielding` must be true
+   * only while the log has much room to spare. On busy processors, a snapshot that is merely not
+   * urgent yet is no slower than an urgent one, and leaving out its time would begin the next too late.
+   */
+  update({ own, total }: Balance, seconds: number, isYielding: boolean): void {
     if (own.takingCount === 0) return this.#forgetParts();
     const takingSeconds = Math.min(seconds, own.takingSeconds);
     const ownSeconds = takingSeconds / total.takingCount;
     this.#othersSeconds += takingSeconds - ownSeconds;
-    if (!isHurried) this.#yieldedSeconds += ownSeconds;
+    if (isYielding) this.#yieldedSeconds += ownSeconds;
   }
 
   onTaken(balance: Balance | undefined, bytes: number, measuredSeconds: number): void {

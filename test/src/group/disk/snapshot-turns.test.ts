@@ -199,6 +199,24 @@ describe('The snapshots of several groups on one server', () => {
   });
 });
 
+describe('A snapshot that has had only a little time to spare', () => {
+  it('counts with its whole duration', () => {
+    const server = new Server([400, 1]);
+    const usual = mean(steadyRates(server));
+    // At this rate, the slower snapshots are not urgent.
+    Object.assign(server, { offeredRate: 0.55 * usual * MiB, speedShare: 0.75 });
+    for (let round = 0; round < 20; round += 1) {
+      server.replicas[0]!.begin();
+      server.run(28);
+    }
+    server.offeredRate = 200 * MiB;
+    server.replicas[0]!.logBytes = 600 * MiB;
+    server.run(0.2);
+    const [allowed] = server.run(0.2);
+    assert(allowed! < 0.85 * usual, `${allowed} and ${usual}`);
+  });
+});
+
 describe('A snapshot that has yielded to a light load', () => {
   it('does not lower the rate of a heavy load that follows', () => {
     const server = new Server([400, 1]);
