@@ -2,6 +2,7 @@
 
 import { Buffer } from 'node:buffer';
 import { numberBytes } from '../base/element.js';
+import { countSlots } from '../base/slot-ranges.js';
 import { stringType } from '../base/type-codes.js';
 import type { KeyRef } from '../memory/key-orders.js';
 import type { Keys } from '../memory/keys.js';
@@ -16,13 +17,19 @@ const lockedKeysMax = 10_000;
 /** The same for moving keys with due elements, which are passed again for each key behind them. */
 const movingKeysMax = 500;
 
-/** Whether `removeDue` would delete something at this stamp. */
+/** Whether the leader should log a `removeDue`, because that would delete something at this stamp. */
 export function hasDue(keyspace: Keyspace, stampMs: number): boolean {
-  if (keyspace.importMode.isOn) return false;
+  if (keyspace.importMode.isOn || areAllSlotsLocked(keyspace)) return false;
   return keyspace.databases.all.some((keys) => {
     if (dueKeys(keyspace, keys, stampMs, 1).length > 0) return true;
     return firstWithElementsDue(keyspace, keys, stampMs) !== undefined;
   });
+}
+
+/** A command such as FT.CREATE locks them all, and a search would pass thousands of keys for nothing. */
+function areAllSlotsLocked({ twoPhase, ownedSlots }: Keyspace): boolean {
+  const lockedCount = twoPhase.locks.reduce((sum, { slots }) => sum + slots.length, 0);
+  return lockedCount > 0 && lockedCount >= countSlots(ownedSlots.ranges);
 }
 
 /**

@@ -52,10 +52,10 @@ interface LongKey extends NamedKey {
 }
 
 /**
- * Keys and elements in a batch. The target stores a batch at once, while its clients wait, and for
- * short values that time depends on their number.
+ * Keys and elements in a batch. The source packs a batch at once and the target stores it at once,
+ * while the other clients of their threads wait. For short values that time depends on their number.
  */
-const itemsMax = 4096;
+const itemsMax = 1024;
 /** Longer strings are cut. Groups with a member of release 0.1.0 take all others. */
 const wholeBytesMax = 64 * 1024 * 1024;
 
@@ -180,6 +180,11 @@ export class SlotCopy {
       if (data !== undefined && count > 1) yield data;
     }
     for (const [keys, ids] of coldIds) yield* keys.paging.dataOf(ids, 'scattered');
+  }
+
+  /** @internal The last batch that `next` returned has as many keys and elements as one may have. */
+  get isCutByCount(): boolean {
+    return this.#itemsLeft <= 0;
   }
 
   /** The last batch that `next` returned is for `slotMoveArgs.takeParts`. */

@@ -28,6 +28,7 @@ import { unknownElsewhereReply } from '../../link/index.js';
 import type { SlotTask } from '../../metadata/index.js';
 import { type Procedure, runProcedure, wait } from '../procedure.js';
 import { InternalCommand, type ProposalLog, propose } from '../proposals.js';
+import { Batches, MoveFailed, retryMs } from './move-batches.js';
 import { MovePace, type MovePaceOptions } from './move-pace.js';
 import type { SlotGate } from './slot-gate.js';
 
@@ -116,7 +117,6 @@ const noIndexes = Buffer.from('[]');
  */
 const promptMs = 25;
 const promptMsMax = 250;
-const retryMs = 100;
 /** Enough for the last replicas of new groups to start. */
 const versionRetriesMax = 100;
 /**
@@ -133,16 +133,6 @@ const refusedMs = 5000;
 
 /** This replica does not lead any more, or the mover was stopped. */
 class Interrupted extends Error {}
-
-/** The move cannot go on. It is aborted, and may be tried again after a pause. */
-class MoveFailed extends Error {
-  readonly pauseMs: number;
-
-  constructor(reason: string, pauseMs = retryMs) {
-    super(reason);
-    this.pauseMs = pauseMs;
-  }
-}
 
 export class SlotMover {
   readonly #options: SlotMoverOptions;
@@ -409,9 +399,11 @@ export class SlotMover {
         yield* this.#pause(pace.beginRest());
         pace.endRest();
       }
-      const keys = yield* this.#nextKeys(term, copy, this.#copyBatchBytes);
+      const bytesMax = this.#copyBatchBytes;
+      const keys = yield* this.#nextKeys(term, copy, bytesMax);
       if (keys === undefined) return;
-      yield* batches.send(keys, pace.isYielding ? 1 : copyBatchesMax);
+      const window = pace.isYielding ? 1 : copyBatchesMax;
+      yield* batches.send(keys, weightOf(copy, keys, bytesMax), window);
       yield* this.#keepRate(keys.length);
     }
   }
@@ -428,7 +420,7 @@ export class SlotMover {
     while (isWanted()) {
       const keys = yield* this.#nextKeys(term, copy);
       if (keys === undefined) return;
-      yield* batches.send(keys);
+      yield* batches.send(keys, weightOf(copy, keys, batchBytes), batchesMax);
     }
   }
 
@@ -482,7 +474,7 @@ export class SlotMover {
       const sentMs = monotonicMs();
       const resume = this.#pace.suspend();
       if (keys !== undefined) {
-        yield* batches.send(keys);
+        yield* batches.send(keys, 1, batchesMax);
         yield* batches.done();
       } else {
         yield* this.#askForNothing(term, target, slotMoveArgs.takeKeys(number, 0, noKeys));
@@ -604,50 +596,14 @@ export class SlotMover {
   }
 }
 
-/** Sends batches of keys, some at a time, in their order. */
-class Batches {
-  readonly #send: (batch: number, keys: Buffer, done: (problem?: MoveFailed) => void) => void;
-  #underWay = 0;
-  #problem: MoveFailed | undefined;
-  #onAnswer = (): void => {};
-  count = 0;
-  byteLength = 0;
-
-  /** `done` is called once for each batch, with the reason if it was not taken. */
-  constructor(send: (batch: number, keys: Buffer, done: (problem?: MoveFailed) => void) => void) {
-    this.#send = send;
-  }
-
-  get areAcknowledged(): boolean {
-    return this.#underWay === 0 && this.#problem === undefined;
-  }
-
-  /** Goes on when fewer than `underWayMax` are on their way. */
-  *send(keys: Buffer, underWayMax = batchesMax): Procedure {
-    this.count += 1;
-    this.byteLength += keys.length;
-    this.#underWay += 1;
-    this.#send(this.count, keys, (problem) => {
-      assert(this.#underWay > 0, 'a batch of keys was answered twice');
-      this.#underWay -= 1;
-      this.#problem ??= problem;
-      this.#onAnswer();
-    });
-    yield* this.#untilFewerThan(underWayMax);
-  }
-
-  *done(): Procedure {
-    yield* this.#untilFewerThan(1);
-  }
-
-  *#untilFewerThan(count: number): Procedure {
-    while (this.#underWay >= count) {
-      yield* wait((goOn) => {
-        this.#onAnswer = goOn;
-      });
-    }
-    if (this.#problem !== undefined) throw this.#problem;
-  }
+/**
+ * A batch of short values ends at its number of keys, long before it has its size. It takes only a
+ * part of the window then, because the move would otherwise wait for a commit after every few keys.
+ */
+function weightOf(copy: SlotCopy, keys: Buffer, bytesMax: number): number {
+  if (!copy.isCutByCount) return 1;
+  const quarters = Math.ceil((4 * keys.length) / bytesMax);
+  return Math.min(quarters, 4) / 4;
 }
 
 function notTaken(reply: Reply): MoveFailed {

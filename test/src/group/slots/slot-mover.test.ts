@@ -335,6 +335,23 @@ describe('The mover of slots', () => {
     });
   }
 
+  it('sends several batches of short values before it waits for an answer', async () => {
+    const [source, target] = world.groups;
+    const names = Array.from({ length: 9000 }, (_, i) => `key${i}`);
+    source.harness.run('MSET', ...names.flatMap((name) => [name, 'x']));
+    let [sentCount, mostUnanswered] = [0, 0];
+    world.isLost = (args) => {
+      if (args.every(({ length }) => length < 10_000)) return false;
+      sentCount += 1;
+      const takenCount = target.harness.machine.incomingMoves[0]?.batches ?? 0;
+      mostUnanswered = Math.max(mostUnanswered, sentCount - takenCount);
+      return false;
+    };
+    await moveAll();
+    assert.equal(mostUnanswered, 8);
+    assert.equal(target.harness.run('DBSIZE'), 9000);
+  });
+
   it('waits for a better moment when the target is slow, but not for ever', async () => {
     const [source] = world.groups;
     world.answerMs = 100;
