@@ -97,11 +97,10 @@ export {
   type FollowerProgress,
   type LogSpace,
   membershipsAtStart,
-  PacedSender,
   RaftNode,
   type RaftNodeEvents,
   type RaftStatus,
-  SharedPace,
+  Rotation,
   uncheckedSlice,
 } from './node/index.js';
 export { defaultRaftOptions, type RaftOptions, resolveRaftOptions } from './options.js';

@@ -13,5 +13,5 @@ export type {
 } from './membership-changes.js';
 export { membershipsAtStart } from './membership-changes.js';
 export { RaftNode, type RaftNodeConfig } from './node.js';
-export { PacedSender, SharedPace } from './shared-pace.js';
+export { Rotation } from './rotation.js';
 export type { FollowerProgress, PeerStatus, RaftStatus } from './status.js';

@@ -22,7 +22,7 @@
 //   health/                   the leader's disk or link is sick
 //   proposals.ts              commands gather in a batch and become an entry
 //   batch-pace.ts             a busy leader waits for more of them
-//   shared-pace.ts            the leaders of a saturated thread take turns
+//   rotation.ts               the leaders of a saturated thread take turns
 //   entry-intake.ts           appended entries go into the cache and to the log writer
 //   vote-writer.ts            term and vote are written
 //   sender.ts                 messages get the bytes of their entries
@@ -91,8 +91,8 @@ import { PeerReports, whyTooSmall } from './peer-reports.js';
 import { PendingCommands } from './pending-commands.js';
 import { Proposals } from './proposals.js';
 import { Reads } from './reads.js';
+import type { Rotation } from './rotation.js';
 import { Sender } from './sender.js';
-import type { SharedPace } from './shared-pace.js';
 import { SnapshotExchange } from './snapshot-exchange.js';
 import { type FollowerProgress, followersOf, type RaftStatus, statusOf } from './status.js';
 import { TickTimer } from './tick-timer.js';
@@ -142,7 +142,7 @@ export interface RaftNodeConfig {
   /** A new group elects its first leader at once. Without it, that takes an election timeout. */
   readonly electsAtOnce?: boolean;
   /** @internal The same for all replicas of a thread. */
-  readonly sharedPace?: SharedPace;
+  readonly rotation?: Rotation;
 }
 
 /** Ticks per heartbeat period: fine enough that two candidates rarely draw the same timeout. */
@@ -211,7 +211,7 @@ export class RaftNode {
     );
     this.#clock = new LeaderClock(config.clock);
     this.#reads = this.#createReads(config);
-    this.#pace = new BatchPace(config.timers, () => this.#schedule());
+    this.#pace = new BatchPace(config.timers, () => this.#schedule(), config.rotation);
     this.#proposals = this.#createProposals(config);
     this.#peerReports = new PeerReports(
       config.clock,
@@ -234,7 +234,7 @@ export class RaftNode {
     const isRunning = (): boolean => this.#phase === 'running';
     // Not this node, which the thread would then keep in memory after it has stopped.
     const token = {};
-    const takesTurns = (): boolean => config.sharedPace?.isSharedWithOthers(token) === true;
+    const takesTurns = (): boolean => config.rotation?.isSharedWithOthers(token) === true;
     this.#idleFrame = new IdleFrame(journal, this.#writer, config.timers, isRunning, takesTurns);
     this.#logCheck = new LogCheck({
       journal,
@@ -377,7 +377,6 @@ export class RaftNode {
     this.#logCheck.stop();
     this.#deferred.stop();
     this.#pace.stop();
-    this.#proposals.stop();
     this.#leadership.stop();
     this.#applier.stop();
     this.#exchange.stop();
@@ -757,7 +756,7 @@ export class RaftNode {
     // Other entries are small, and a new leader can serve no read until its first one is stored.
     const hasNoSpace = this.#config.space?.takesCommands === false;
     if (hasNoSpace && incoming.entries.some(({ kind }) => kind === 'command')) return;
-    if (incoming.entries.length > 0) this.#config.sharedPace?.onFollowed();
+    if (incoming.entries.length > 0) this.#config.rotation?.onFollowed();
     this.#clock.onPeerClock(message, wallMs);
     if (message.kind === 'heartbeatReply') this.#peerReports.onReply(message);
     this.#core.step(message);
@@ -848,7 +847,7 @@ export class RaftNode {
       const { clock, events } = this.#config;
       const milliseconds = clock.monotonicMs() - pending.proposedMs;
       this.#deferred.onCommitted(milliseconds);
-      this.#proposals.onCommitted();
+      this.#pace.onAnswered();
       events.onCommitTimed?.(milliseconds);
       events.onCommitted(index, pending.contexts);
     }
@@ -942,7 +941,6 @@ export class RaftNode {
     return new Proposals({
       ...config,
       pace: this.#pace,
-      onDue: () => this.#schedule(),
       core: this.#core,
       cache: this.#cache,
       leaderClock: this.#clock,

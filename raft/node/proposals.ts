@@ -14,11 +14,10 @@ import { type Entry, emptyEntry, entryPayloadBytesMax } from '../entry.js';
 import { type EntryCache, frameBytes } from '../log/index.js';
 import type { RaftOptions } from '../options.js';
 import { Batch, payloadOffset } from './batch.js';
-import type { BatchPace } from './batch-pace.js';
+import { type BatchPace, isFull } from './batch-pace.js';
 import type { LeaderClock } from './leader-clock.js';
 import type { PendingCommands } from './pending-commands.js';
 import type { Reads } from './reads.js';
-import { isFull, PacedSender, type SharedPace } from './shared-pace.js';
 
 export interface ProposalsOptions {
   readonly options: Pick<RaftOptions, 'entryBytesMax' | 'entryCommandsMax'>;
@@ -30,9 +29,6 @@ export interface ProposalsOptions {
   readonly commands: PendingCommands;
   readonly reads: Reads;
   readonly pace: BatchPace;
-  readonly sharedPace?: SharedPace;
-  /** The open batch has waited for other groups, and `sealIfDue` should be called again. */
-  readonly onDue: () => void;
   /** These commands never take effect. */
   readonly onRefused: (contexts: readonly unknown[]) => void;
   /** Nor does this one, which is longer than an entry may be. Called within `reserve`. */
@@ -43,7 +39,6 @@ export class Proposals {
   /** Of all commands so far, and of the headers and the padding of their entries. */
   totalBytes = 0;
   readonly #options: ProposalsOptions;
-  readonly #sender: PacedSender;
   #batch: Batch | undefined;
   /** Takes the bytes of a command that is too long, until the next `reserve` or `seal`. */
   #discarded: Buffer | undefined;
@@ -52,7 +47,6 @@ export class Proposals {
 
   constructor(options: ProposalsOptions) {
     this.#options = options;
-    this.#sender = new PacedSender(options.onDue);
   }
 
   /**
@@ -64,8 +58,7 @@ export class Proposals {
     const open = this.#batch?.contexts.length ?? 0;
     // The first command of a batch may have closed a full one.
     if (open <= 1 || isFull(open, this.openBytes)) return true;
-    if (isWriting || this.#sender.state === 'queued') return false;
-    return !pace.keepsWaiting(open, commands.commandCount);
+    return !isWriting && !pace.keepsWaiting(open, commands.commandCount, this.openBytes);
   }
 
   /** Size of the commands in the open batch. */
@@ -106,25 +99,9 @@ export class Proposals {
 
   /** As `seal`, unless the batch is about to get more commands. */
   sealIfDue(): void {
-    const { pace, sharedPace, commands } = this.#options;
+    const { pace, commands } = this.#options;
     const open = this.#batch?.contexts.length ?? 0;
-    if (sharedPace?.waits(this.#sender, open, this.openBytes, commands.commandCount)) return;
-    pace.isContended = open > 0 && !isFull(open, this.openBytes) && !!sharedPace?.isContended;
-    if (this.#sender.state === 'due' || !pace.waits(open, commands.commandCount)) this.seal();
-  }
-
-  /** An entry with commands of this replica was committed. */
-  onCommitted(): void {
-    this.#options.sharedPace?.onAnswered(this.#sender);
-  }
-
-  stop(): void {
-    this.#options.sharedPace?.leave(this.#sender);
-  }
-
-  #onClosed({ contexts }: Batch): void {
-    this.#options.pace.onClosed(contexts.length);
-    this.#options.sharedPace?.onClosed(this.#sender);
+    if (!pace.waits(open, commands.commandCount, this.openBytes)) this.seal();
   }
 
   /** Closes the open batch and proposes it. */
@@ -134,7 +111,7 @@ export class Proposals {
     this.#discarded = undefined;
     if (batch === undefined && !reads.needsEntry) return;
     this.#batch = undefined;
-    if (batch !== undefined) this.#onClosed(batch);
+    if (batch !== undefined) this.#options.pace.onClosed(batch.contexts.length);
     const payloadBytes = batch?.payloadBytes ?? 0;
     const index = core.propose(payloadBytes);
     if (index === undefined) {
@@ -191,7 +168,7 @@ export class Proposals {
     const batch = this.#batch;
     if (batch === undefined) return;
     this.#batch = undefined;
-    this.#onClosed(batch);
+    this.#options.pace.onClosed(batch.contexts.length);
     batch.drop();
     this.#options.onRefused(batch.contexts);
   }

@@ -1,12 +1,12 @@
 // Decides when a link sends its new commands: at the end of the turn, or later if the links of a
 // saturated port take turns.
 
-import { PacedSender, type SharedPace, type Timers } from '../../raft/internal.js';
+import { BatchPace, type Rotation, type Timers } from '../../raft/internal.js';
 import type { SentCommands } from './sent-commands.js';
 
 export interface FlushScheduleOptions {
   readonly timers: Pick<Timers, 'atTurnEnd'>;
-  readonly pace: SharedPace | undefined;
+  readonly rotation: Rotation | undefined;
   readonly sent: Pick<SentCommands, 'confirmed' | 'count' | 'newBytes' | 'newCount'>;
   /** Whether there are frames that must not wait for other links. */
   readonly isUrgent: () => boolean;
@@ -16,13 +16,15 @@ export interface FlushScheduleOptions {
 
 export class FlushSchedule {
   readonly #options: FlushScheduleOptions;
-  readonly #sender = new PacedSender(() => this.#schedule());
+  readonly #pace: BatchPace;
   #isPending = false;
   #isScheduled = false;
   #confirmed = 0;
 
   constructor(options: FlushScheduleOptions) {
     this.#options = options;
+    // The commands will wait for more at the leader, and should not do so twice.
+    this.#pace = new BatchPace(undefined, () => this.#schedule(), options.rotation);
   }
 
   /** Something waits to be sent. */
@@ -38,15 +40,17 @@ export class FlushSchedule {
     // that was sent back must not count as known to later commands for the same group.
     if (!this.#isPending) this.#confirmed = sent.confirmed;
     this.#isPending = true;
-    if (!this.#sender.staysQueued(sent.newCount, sent.newBytes) || isUrgent()) this.#schedule();
+    const { count, newCount, newBytes } = sent;
+    if (!this.#pace.keepsWaiting(newCount, count - newCount, newBytes) || isUrgent())
+      this.#schedule();
   }
 
   onAnswers(): void {
-    this.#options.pace?.onAnswered(this.#sender);
+    this.#pace.onAnswered();
   }
 
   stop(): void {
-    this.#options.pace?.leave(this.#sender);
+    this.#pace.stop();
   }
 
   #schedule(): void {
@@ -56,13 +60,13 @@ export class FlushSchedule {
   }
 
   readonly #onTurnEnd = (): void => {
-    const { pace, sent, isUrgent, isOpen, flush } = this.#options;
+    const { sent, isUrgent, isOpen, flush } = this.#options;
     const { count, newCount, newBytes } = sent;
     this.#isScheduled = false;
-    if (!isUrgent() && pace?.waits(this.#sender, newCount, newBytes, count - newCount)) return;
+    if (!isUrgent() && this.#pace.waits(newCount, count - newCount, newBytes)) return;
     this.#isPending = false;
-    if (newCount > 0 && isOpen()) pace?.onClosed(this.#sender);
-    else pace?.leave(this.#sender);
+    if (newCount > 0 && isOpen()) this.#pace.onClosed(newCount);
+    else this.#pace.stop();
     flush(this.#confirmed);
   };
 }

@@ -19,7 +19,7 @@
 // the outcome of a write is unknown.
 
 import assert from 'node:assert/strict';
-import type { SharedPace, TermReport } from '../../raft/internal.js';
+import type { Rotation, TermReport } from '../../raft/internal.js';
 import {
   type ErrorReply,
   okReply,
@@ -134,7 +134,7 @@ export interface GroupLinkOptions extends LeaderConnectionOptions {
   /** Omitted: the leader sends none. */
   readonly writeLimits?: WriteLimits;
   /** The same for all links of a port. Omitted: commands are always sent in the same turn. */
-  readonly pace?: SharedPace;
+  readonly rotation?: Rotation;
   /** The present term of the group's replica on this thread, if there is one. */
   readonly termReportOf?: (group: number) => TermReport | undefined;
 }
@@ -191,7 +191,7 @@ export class GroupLink {
     this.#options = options;
     this.#flushes = new FlushSchedule({
       timers: options.timers,
-      pace: options.pace,
+      rotation: options.rotation,
       sent: this.#sent,
       isUrgent: () => this.#first.length > 0,
       isOpen: () => this.isOpen,

@@ -21,7 +21,7 @@ import type {
   MembershipChangeResult,
 } from '../../raft/node/membership-changes.js';
 import { RaftNode } from '../../raft/node/node.js';
-import type { SharedPace } from '../../raft/node/shared-pace.js';
+import type { Rotation } from '../../raft/node/rotation.js';
 import { type RaftOptions, resolveRaftOptions } from '../../raft/options.js';
 import { findRestorable, type SnapshotEvent, SnapshotStore } from '../../raft/snapshot/index.js';
 import type { CommittedEntry, SnapshotEnd, StateMachine } from '../../raft/state-machine.js';
@@ -47,7 +47,7 @@ export interface SimClusterOptions {
   readonly raft?: Partial<RaftOptions>;
   /** Milliseconds that a file operation takes at most. */
   readonly diskMsMax?: number;
-  readonly sharedPace?: SharedPace;
+  readonly rotation?: Rotation;
 }
 
 /** A client's command. Its fate is decided once. */
@@ -490,7 +490,7 @@ export class SimReplica {
       timers,
       chance,
       events: this.#events(life),
-      ...(options.sharedPace && { sharedPace: options.sharedPace }),
+      ...(options.rotation && { rotation: options.rotation }),
     });
     this.#node.start();
   }

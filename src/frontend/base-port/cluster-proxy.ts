@@ -6,7 +6,7 @@ import {
   nodeChance,
   nodeClock,
   nodeTimers,
-  SharedPace,
+  Rotation,
   sleep,
 } from '../../../raft/internal.js';
 import {
@@ -118,7 +118,7 @@ export class ClusterProxy {
       statistics,
       times,
       timers: nodeTimers,
-      pace: new SharedPace(nodeTimers, isThreadSaturated),
+      rotation: new Rotation(nodeTimers, isThreadSaturated),
       random: () => nodeChance.random(),
       nowMs: () => nodeClock.wallMs(),
       monotonicMs: () => nodeClock.monotonicMs(),

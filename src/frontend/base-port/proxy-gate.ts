@@ -7,7 +7,7 @@
 //
 // It needs no sockets, so the simulation runs it unchanged.
 
-import type { SharedPace, Timers } from '../../../raft/internal.js';
+import type { Rotation, Timers } from '../../../raft/internal.js';
 import { isErrorReply, type Reply } from '../../../resp/internal.js';
 import type { ClusterView } from '../../cluster/index.js';
 import type { Activity, Connect, GroupLinkOptions, PendingCommand } from '../../link/index.js';
@@ -47,7 +47,7 @@ export interface ProxyGateOptions extends Pick<GroupLinkOptions, 'termReportOf'>
   readonly statistics: Statistics;
   readonly times: ExecutionTimes;
   readonly timers: Timers;
-  readonly pace?: SharedPace;
+  readonly rotation?: Rotation;
   readonly random: () => number;
   readonly nowMs: () => number;
   readonly monotonicMs: () => number;

@@ -16,7 +16,7 @@ import {
   nodeFiles,
   nodeTimers,
   RaftNode,
-  SharedPace,
+  Rotation,
 } from '../../../raft/internal.js';
 import { ClusterView, StandingWatch } from '../../cluster/index.js';
 import { Frontend, ReplicaPort, SnapshotPins } from '../../frontend/index.js';
@@ -73,7 +73,7 @@ export interface Opened {
 }
 
 /** Each thread loads its own copy of this module. */
-const sharedPace = new SharedPace(nodeTimers, isThreadSaturated);
+const rotation = new Rotation(nodeTimers, isThreadSaturated);
 
 /** A replica restarts when a snapshot has found no room for so long, and its turn has come. */
 const stuckMs = 10_000;
@@ -278,7 +278,7 @@ function withRaft(parts: ReturnType<typeof withPort>) {
     transport: bus,
     machine: replicated,
     pool: bufferPool,
-    sharedPace,
+    rotation,
     clock: nodeClock,
     timers: nodeTimers,
     chance: nodeChance,

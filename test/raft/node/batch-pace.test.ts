@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { BatchPace } from '../../../raft/node/batch-pace.js';
+import { Rotation } from '../../../raft/node/rotation.js';
 import { ManualTimers } from '../../sqlite-sm/machine-fixture.js';
 
 describe('BatchPace', () => {
@@ -35,11 +36,13 @@ describe('BatchPace', () => {
   });
 
   it('waits for more of them on a contended thread', () => {
-    pace.isContended = true;
-    assert(!pace.keepsWaiting(10, 90));
+    const rotation = new Rotation(timers, () => true);
+    rotation.onFollowed();
+    pace = new BatchPace(timers, () => {}, rotation);
+    assert(!pace.keepsWaiting(10, 90, 0));
     assert(pace.waits(10, 90));
-    assert(pace.keepsWaiting(79, 0));
-    assert(!pace.keepsWaiting(80, 0));
+    assert(pace.keepsWaiting(79, 0, 0));
+    assert(!pace.keepsWaiting(80, 0, 0));
   });
 
   it('waits only once when the other clients have left', () => {

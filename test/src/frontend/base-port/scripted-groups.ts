@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
 import type { Connection as PeerConnection } from '../../../../raft/effects/effects.js';
 import type { Snapshot, SnapshotTaken } from '../../../../raft/index.js';
-import { SharedPace } from '../../../../raft/node/shared-pace.js';
+import { Rotation } from '../../../../raft/node/rotation.js';
 import type { ErrorReply, Reply } from '../../../../resp/index.js';
 import {
   applyVersionMax,
@@ -559,7 +559,7 @@ export class ScriptedProxy {
         ...world.timersFor(() => true),
         atTurnEnd: (callback) => world.after(this.turnMs, callback),
       },
-      pace: new SharedPace(world, () => this.isSaturated),
+      rotation: new Rotation(world, () => this.isSaturated),
       random: () => 0,
       nowMs: () => 0,
       monotonicMs: () => world.nowMs,

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { PacedSender, SharedPace } from '../../../raft/node/shared-pace.js';
+import { BatchPace } from '../../../raft/node/batch-pace.js';
+import { Rotation } from '../../../raft/node/rotation.js';
 import { SimCluster } from '../../faults/sim-cluster.js';
 import { SimWorld } from '../../faults/sim-world.js';
 import { ManualTimers } from '../../sqlite-sm/machine-fixture.js';
@@ -7,28 +8,30 @@ import { ManualTimers } from '../../sqlite-sm/machine-fixture.js';
 /** Sender 0 has a batch in flight, whose commands have overlapped with earlier ones. */
 function busyThread(isSaturated = true) {
   const timers = new ManualTimers();
-  const pace = new SharedPace(timers, () => isSaturated);
+  const rotation = new Rotation(timers, () => isSaturated);
   const due: number[] = [];
-  const senders = Array.from({ length: 20 }, (_, at) => new PacedSender(() => due.push(at)));
-  const waits = (at: number, commands = 4, bytes = 100) =>
-    pace.waits(senders[at]!, commands, bytes, 4);
+  const senders = Array.from(
+    { length: 20 },
+    (_, at) => new BatchPace(undefined, () => due.push(at), rotation),
+  );
+  const waits = (at: number, commands = 4, bytes = 100) => senders[at]!.waits(commands, 4, bytes);
   const send = (at: number): void => {
     assert(!waits(at));
-    pace.onClosed(senders[at]!);
+    senders[at]!.onClosed(4);
   };
   send(0);
   return {
     timers,
-    pace,
+    rotation,
     due,
     senders,
     waits,
     send,
-    answer: (at: number) => pace.onAnswered(senders[at]!),
+    answer: (at: number) => senders[at]!.onAnswered(),
   };
 }
 
-describe('SharedPace', () => {
+describe('Rotation', () => {
   it('releases one batch for each answer, in the order of arrival', () => {
     const { timers, due, waits, send, answer } = busyThread();
     assert([2, 1, 2].every((at) => waits(at)));
@@ -57,11 +60,11 @@ describe('SharedPace', () => {
   });
 
   it('does not delay the pipelines of a single client after the others have left', () => {
-    const { pace, senders } = busyThread();
-    for (let count = 0; count < 32; count++) pace.onClosed(senders[0]!);
+    const { senders } = busyThread();
+    for (let count = 0; count < 32; count++) senders[0]!.onClosed(4);
     for (const sender of senders) {
-      assert(!pace.waits(sender, 20, 100, 0));
-      pace.onClosed(sender);
+      assert(!sender.waits(20, 0, 100));
+      sender.onClosed(20);
     }
   });
 
@@ -85,27 +88,27 @@ describe('SharedPace', () => {
   });
 
   it('forgets groups that have stopped', () => {
-    const { pace, senders, due, waits } = busyThread();
+    const { senders, due, waits } = busyThread();
     assert(waits(1) && waits(2));
-    pace.leave(senders[1]!);
-    pace.leave(senders[0]!);
+    senders[1]!.stop();
+    senders[0]!.stop();
     assert.deepEqual(due, [2]);
   });
 
   it('is contended while followers are busy on a saturated thread', () => {
     for (const isSaturated of [false, true]) {
-      const { pace, send } = busyThread(isSaturated);
-      pace.onFollowed();
-      assert.equal(pace.isContended, isSaturated);
+      const { rotation, send } = busyThread(isSaturated);
+      rotation.onFollowed();
+      assert.equal(rotation.isContended, isSaturated);
       for (let count = 0; count < 4; count++) send(0);
-      assert(!pace.isContended);
+      assert(!rotation.isContended);
     }
   });
 
   it('is shared only while several replicas write on a saturated thread', () => {
     const [a, b] = [{}, {}];
-    const answersOf = ({ pace }: { pace: SharedPace }) =>
-      [a, a, b, a, b, b].map((replica) => pace.isSharedWithOthers(replica));
+    const answersOf = ({ rotation }: { rotation: Rotation }) =>
+      [a, a, b, a, b, b].map((replica) => rotation.isSharedWithOthers(replica));
     assert.deepEqual(answersOf(busyThread()), [false, false, true, true, true, false]);
     assert(!answersOf(busyThread(false)).includes(true));
   });
@@ -114,8 +117,8 @@ describe('SharedPace', () => {
 describe('The log of a replica', () => {
   it('gets no empty frames between the turns of a saturated thread, but one at the end', () => {
     const writesOfTenEntries = (isSaturated: boolean): number => {
-      const sharedPace = new SharedPace(new ManualTimers(), () => isSaturated);
-      const cluster = new SimCluster(new SimWorld(1), { sharedPace });
+      const rotation = new Rotation(new ManualTimers(), () => isSaturated);
+      const cluster = new SimCluster(new SimWorld(1), { rotation });
       cluster.boot();
       const leader = cluster.untilLeader();
       cluster.world.run(1000);
@@ -135,7 +138,7 @@ describe('The log of a replica', () => {
 describe('A leader that waits for another group of its thread', () => {
   function waitingLeader() {
     const thread = busyThread();
-    const cluster = new SimCluster(new SimWorld(1), { sharedPace: thread.pace });
+    const cluster = new SimCluster(new SimWorld(1), { rotation: thread.rotation });
     cluster.boot();
     const leader = cluster.untilLeader();
     cluster.world.run(1000);

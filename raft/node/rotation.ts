@@ -1,11 +1,11 @@
-// Lets the groups of a saturated thread send their batches in rotation
-// (docs/decisions/raft.md#busy-groups).
+// The queue in which the senders of a saturated thread wait for their turn
+// (docs/decisions/raft.md#busy-groups). Each sender uses it through its `BatchPace`.
 //
-// A batch costs as much as some tens of short commands. If each group sends as soon as it can, most
-// commands are in flight, and few are left to fill the next batches. So only a share of the groups
-// has a batch in flight. The others wait in a queue, where their batches keep growing.
+// If each group sends as soon as it can, most commands are in flight, and few are left to fill the
+// next batches. So only a share of the groups has a batch in flight. The others wait in a queue,
+// where their batches keep growing.
 //
-//   open ── waits() ──▶ queued ── onDue ──▶ in flight ── onAnswered(), or a timeout ──▶ done
+//   open ── holds() ──▶ queued ── onDue ──▶ in flight ── onAnswered(), or a timeout ──▶ done
 
 import type { Timers } from '../effects/effects.js';
 
@@ -13,39 +13,25 @@ import type { Timers } from '../effects/effects.js';
 const inFlightShare = 1 / 8;
 /** The queue advances at least this often. A commit among saturated servers takes up to 10 ms. */
 const timeoutMs = 25;
-/** A batch of this size gains little from waiting. */
-const fullCommands = 128;
-const fullBytes = 64 * 1024;
-/** With fewer overlapping commands in each group, a wait would only add latency. */
-const overlapMin = 8;
 /** An overlap is forgotten after so many batches. */
 const overlapBatches = 32;
 /** A follower is busy if it has received entries within so many batches of the leaders. */
 const followedBatches = 4;
 
-/** The state of one group. Only `SharedPace` changes it. */
-export class PacedSender {
+/** The state of one sender. Only the rotation changes it. */
+export interface RotationMember {
   /** The open batch may be sent now. The callback must not send it synchronously. */
   readonly onDue: () => void;
-  state: 'open' | 'queued' | 'due' = 'open';
+  state: 'open' | 'queued' | 'due';
   /** It has not answered since a timeout. The others do not wait for it meanwhile. */
-  isStalled = false;
-
-  constructor(onDue: () => void) {
-    this.onDue = onDue;
-  }
-
-  /** Whether an open batch that has grown to this size just goes on waiting for `onDue`. */
-  staysQueued(commands: number, bytes: number): boolean {
-    return this.state === 'queued' && !isFull(commands, bytes);
-  }
+  isStalled: boolean;
 }
 
-export class SharedPace {
+export class Rotation {
   readonly #timers: Pick<Timers, 'after'>;
   readonly #isSaturated: () => boolean;
-  readonly #queue: PacedSender[] = [];
-  readonly #inFlight: PacedSender[] = [];
+  readonly #queue: RotationMember[] = [];
+  readonly #inFlight: RotationMember[] = [];
   #overlapBatchesLeft = 0;
   /** Timeouts since the last answer that came in time. */
   #timeouts = 0;
@@ -80,11 +66,9 @@ export class SharedPace {
     this.#sinceFollowed = 0;
   }
 
-  /** Whether the open batch has to wait for `onDue`. Earlier batches have `pending` commands. */
-  waits(sender: PacedSender, commands: number, bytes: number, pending: number): boolean {
-    if (commands === 0 || sender.state === 'due' || isFull(commands, bytes)) return false;
-    // A single client that waits for the replies to each pipeline never overlaps.
-    if (pending > 0 && commands + pending >= overlapMin) this.#overlapBatchesLeft = overlapBatches;
+  /** Whether the open batch has to wait for `onDue`. `isBusy`: many commands overlap with it. */
+  holds(sender: RotationMember, isBusy: boolean): boolean {
+    if (isBusy) this.#overlapBatchesLeft = overlapBatches;
     if (sender.state === 'queued') return true;
     if (this.#overlapBatchesLeft === 0 || this.#isAlone(sender)) return false;
     if (!this.#isSaturated()) return false;
@@ -95,7 +79,7 @@ export class SharedPace {
   }
 
   /** The open batch was sent, whether it was due or not. */
-  onClosed(sender: PacedSender): void {
+  onSent(sender: RotationMember): void {
     if (sender.state === 'queued') remove(this.#queue, sender);
     sender.state = 'open';
     this.#sinceFollowed += 1;
@@ -106,7 +90,7 @@ export class SharedPace {
     this.#advance();
   }
 
-  onAnswered(sender: PacedSender): void {
+  onAnswered(sender: RotationMember): void {
     sender.isStalled = false;
     if (!remove(this.#inFlight, sender)) return;
     this.#timeouts = 0;
@@ -114,18 +98,18 @@ export class SharedPace {
   }
 
   /** The sender has stopped, or has sent nothing that will be answered. */
-  leave(sender: PacedSender): void {
+  leave(sender: RotationMember): void {
     remove(this.#queue, sender);
     remove(this.#inFlight, sender);
     sender.state = 'open';
     this.#advance();
   }
 
-  #isAlone(sender: PacedSender): boolean {
+  #isAlone(sender: RotationMember): boolean {
     return this.#queue.length === 0 && this.#inFlight.every((other) => other === sender);
   }
 
-  #addInFlight(sender: PacedSender): void {
+  #addInFlight(sender: RotationMember): void {
     if (!sender.isStalled && !this.#inFlight.includes(sender)) this.#inFlight.push(sender);
   }
 
@@ -158,11 +142,7 @@ export class SharedPace {
   };
 }
 
-export function isFull(commands: number, bytes: number): boolean {
-  return commands >= fullCommands || bytes >= fullBytes;
-}
-
-function remove(senders: PacedSender[], sender: PacedSender): boolean {
+function remove(senders: RotationMember[], sender: RotationMember): boolean {
   const at = senders.indexOf(sender);
   if (at >= 0) senders.splice(at, 1);
   return at >= 0;
