@@ -68,8 +68,8 @@ export class BatchPace {
   }
 
   /**
-   * @internal Whether a batch that has grown just goes on with its wait, so that the sender need not
-   * ask `waits` again. It begins no wait.
+   * @internal Whether a batch that has grown just goes on with its wait, so that the sender need
+   * not ask `waits` again. It begins no wait.
    */
   keepsWaiting(open: number, pending: number, bytes: number): boolean {
     if (isFull(open, bytes)) return false;

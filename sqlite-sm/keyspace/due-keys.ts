@@ -17,7 +17,7 @@ const lockedKeysMax = 10_000;
 /** The same for moving keys with due elements, which are passed again for each key behind them. */
 const movingKeysMax = 500;
 
-/** Whether the leader should log a `removeDue`, because that would delete something at this stamp. */
+/** Whether the leader should log a `removeDue`, which would delete something at this stamp. */
 export function hasDue(keyspace: Keyspace, stampMs: number): boolean {
   if (keyspace.importMode.isOn || areAllSlotsLocked(keyspace)) return false;
   return keyspace.databases.all.some((keys) => {
@@ -26,7 +26,7 @@ export function hasDue(keyspace: Keyspace, stampMs: number): boolean {
   });
 }
 
-/** A command such as FT.CREATE locks them all, and a search would pass thousands of keys for nothing. */
+/** A command such as FT.CREATE locks all slots. A search would then pass thousands of keys. */
 function areAllSlotsLocked({ twoPhase, ownedSlots }: Keyspace): boolean {
   const lockedCount = twoPhase.locks.reduce((sum, { slots }) => sum + slots.length, 0);
   return lockedCount > 0 && lockedCount >= countSlots(ownedSlots.ranges);

@@ -53,7 +53,8 @@ interface LongKey extends NamedKey {
 
 /**
  * Keys and elements in a batch. The source packs a batch at once and the target stores it at once,
- * while the other clients of their threads wait. For short values that time depends on their number.
+ * while the other clients of their threads wait. For short values that time depends on their
+ * number.
  */
 const itemsMax = 1024;
 /** Longer strings are cut. Groups with a member of release 0.1.0 take all others. */
@@ -182,7 +183,7 @@ export class SlotCopy {
     for (const [keys, ids] of coldIds) yield* keys.paging.dataOf(ids, 'scattered');
   }
 
-  /** @internal The last batch that `next` returned has as many keys and elements as one may have. */
+  /** @internal The last batch that `next` returned has the most keys and elements allowed. */
   get isCutByCount(): boolean {
     return this.#itemsLeft <= 0;
   }

@@ -32,7 +32,8 @@ export class SnapshotTimes {
   /**
    * To be called with each new balance, `seconds` after the previous one. `isYielding` must be true
    * only while the log has much room to spare. On busy processors, a snapshot that is merely not
-   * urgent yet is no slower than an urgent one, and leaving out its time would begin the next too late.
+   * urgent yet is no slower than an urgent one, and leaving out its time would begin the next too
+   * late.
    */
   update({ own, total }: Balance, seconds: number, isYielding: boolean): void {
     if (own.takingCount === 0) return this.#forgetParts();

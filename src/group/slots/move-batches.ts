@@ -1,5 +1,5 @@
-// The batches of keys that one slot move has sent to its target, and the window that limits how many
-// of them may be unanswered.
+// The batches of keys that one slot move has sent to its target, and the window that limits how
+// many of them may be unanswered.
 
 import assert from 'node:assert/strict';
 import { type Procedure, wait } from '../procedure.js';
@@ -38,8 +38,8 @@ export class Batches {
   }
 
   /**
-   * Goes on when the unanswered batches weigh less than `window`. A full batch weighs 1. Weights are
-   * whole quarters, so that their sum has no rounding errors.
+   * Goes on when the unanswered batches weigh less than `window`. A full batch weighs 1. Weights
+   * are whole quarters, so that their sum has no rounding errors.
    */
   *send(keys: Buffer, weight: number, window: number): Procedure {
     assert(weight > 0 && Number.isInteger(4 * weight), 'a batch weighs some quarters');

@@ -41,9 +41,9 @@ const grantBytesMax = 64 * 1024;
 const retryMs = 5;
 /**
  * A gate that keeps writes to a rate opens only this often, so that the waiting writes form a few
- * large entries. An entry costs as much as tens of commands. With one every few milliseconds, slowed
- * writes would take as much processor time as at full speed, and starve the snapshot that they wait
- * for.
+ * large entries. An entry costs as much as tens of commands. With one every few milliseconds,
+ * slowed writes would take as much processor time as at full speed, and starve the snapshot that
+ * they wait for.
  */
 const pacedRetryMs = 25;
 /** Unused rate is kept for so long, because timers are late and writes come in batches. */
