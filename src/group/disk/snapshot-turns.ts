@@ -74,7 +74,7 @@ function awaitedSeconds({ own, total }: Balance, expectedSeconds: number): numbe
   if (total.takingCount === 0) return undefined;
   const isFarLarger = total.takingBytes / total.takingCount > awaitedSizeFactor * own.databaseBytes;
   const seconds = total.takingSeconds / total.takingCount;
-  // The room was planned to last no longer, and such a snapshot may never end.
+  // The logs have room for about this time. Waiting for a snapshot that hangs would stop writes.
   const isOverdue = seconds > lastingFactor * expectedSeconds;
   return isFarLarger || isOverdue ? undefined : seconds;
 }
