@@ -48,11 +48,9 @@ export class KeyOrders {
     this.#entries = entries;
     this.#paging = paging;
     this.#cold = paging.cold;
-    this.#byId = new SortedEntries((a, b) => entries.id(a) - entries.id(b));
-    this.#expiries = new SortedEntries(
-      (a, b) => entries.expiryMs(a) - entries.expiryMs(b) || entries.id(a) - entries.id(b),
-      (entry) => entries.expiryMs(entry),
-    );
+    const byId = (a: number, b: number): number => entries.id(a) - entries.id(b);
+    this.#byId = new SortedEntries(byId);
+    this.#expiries = new SortedEntries(byId, (entry) => entries.expiryMs(entry));
     this.#elementsDue = new SortedEntries(
       (a, b) =>
         entries.elementsDueMs(a) - entries.elementsDueMs(b) || entries.id(a) - entries.id(b),

@@ -6,7 +6,9 @@
 //
 // A comparison reads two entries, which lie anywhere in memory. Lists that are changed in random
 // order therefore keep a numeric sort key beside each entry, and compare entries only when their
-// keys are equal. That takes 8 bytes an entry and avoids most cache misses of a search.
+// keys are equal. That takes 8 bytes an entry and avoids most cache misses of a search. Equal keys
+// are common, because scores are small integers and a batch of commands has one time. So an entry
+// that is already in the list is found among those of its key by its number, without comparisons.
 //
 // The rank of an entry is its number in the order, from 0. How many entries lie before each array
 // is counted when a rank is asked for, and kept up to the first array that has changed since.
@@ -62,7 +64,10 @@ type KeyOf = (entry: number) => number;
 export class SortedEntries {
   /** No array is empty. */
   readonly #runs: Run[] = [];
-  /** Below 0 when the first entry comes first. Never 0 for two different entries. */
+  /**
+   * Below 0 when the first entry comes first. Never 0 for two different entries. In a list that is
+   * sorted by its keys, it only gets entries with the same key.
+   */
   readonly #compare: Compare;
   readonly #keyOf: KeyOf | undefined;
   readonly #isSortedByKey: boolean;
@@ -73,7 +78,7 @@ export class SortedEntries {
   /** The run that `#placeOf` found last. Only a hint. */
   #lastPlaced = 0;
 
-  /** `keyOf`: the first criterion of `compare`, or else only a number for `keyBlocks`. */
+  /** `keyOf`: the first criterion of the order, or else only a number for `keyBlocks`. */
   constructor(compare: Compare, keyOf?: KeyOf, isSortedByKey = true) {
     this.#isSortedByKey = isSortedByKey;
     this.#compare = compare;
@@ -127,15 +132,13 @@ export class SortedEntries {
 
   /** The entry must exist, and its sort keys must not have changed. */
   remove(entry: number): void {
-    const place =
-      entry === this.last
-        ? { run: this.#runs.length - 1, at: (this.#runs.at(-1) as Run).length - 1 }
-        : this.#findEntry(entry, this.#keyOf?.(entry) ?? 0);
-    const run = this.#runs[place.run];
-    assert(run?.entries[place.at] === entry, 'An entry to remove was not there');
+    const place = this.#placeOfEntry(entry);
+    const run = this.#runs[place.run] as Run;
     own(run);
-    run.entries.copyWithin(place.at, place.at + 1, run.length);
-    run.keys?.copyWithin(place.at, place.at + 1, run.length);
+    if (place.at < run.length - 1) {
+      run.entries.copyWithin(place.at, place.at + 1, run.length);
+      run.keys?.copyWithin(place.at, place.at + 1, run.length);
+    }
     run.length--;
     this.#length--;
     this.#forgetStartsBehind(place.run);
@@ -197,6 +200,12 @@ export class SortedEntries {
   at(rank: number): number {
     const { run, at } = this.#placeOf(rank);
     return (this.#runs[run] as Run).entries[at] as number;
+  }
+
+  /** The rank of an entry that is in the list. */
+  rankOf(entry: number): number {
+    const { run, at } = this.#placeOfEntry(entry);
+    return this.#startOf(run) + at;
   }
 
   /** The cache of the run with this rank. A search by rank in it has few cache misses. */
@@ -325,25 +334,46 @@ export class SortedEntries {
     return other === key ? this.#compare(entries[at] as number, entry) < 0 : other < key;
   }
 
-  /** As `#find`. Every change searches so, and V8 cannot inline the callbacks of many callers. */
-  #findEntry(entry: number, key: number): Place {
+  /** The position of an entry that is in the list. */
+  #placeOfEntry(entry: number): Place {
     const runs = this.#runs;
-    let run = 0;
-    for (let high = runs.length; run < high;) {
-      const middle = (run + high) >>> 1;
-      const other = runs[middle] as Run;
-      if (this.#isBefore(other, other.length - 1, entry, key)) run = middle + 1;
+    if (entry === this.last) return { run: runs.length - 1, at: (runs.at(-1) as Run).length - 1 };
+    const key = this.#keyOf?.(entry) ?? 0;
+    const number = this.#findRun(entry, key);
+    const run = runs[number];
+    assert(run !== undefined, 'The entry is not in the list');
+    const keys = this.#isSortedByKey ? run.keys : undefined;
+    let at = keys === undefined ? this.#findIn(run, entry, key) : firstAtLeast(keys, run, key);
+    if (keys !== undefined && run.entries[at] !== entry) at = run.entries.indexOf(entry, at);
+    assert(at < run.length && run.entries[at] === entry, 'The entry is not in the list');
+    return { run: number, at };
+  }
+
+  // These two do the work of `#find`. Every change searches with them, and V8 cannot inline the
+  // callbacks of many callers.
+
+  /** The first run whose last entry does not come before this one. */
+  #findRun(entry: number, key: number): number {
+    const runs = this.#runs;
+    let low = 0;
+    for (let high = runs.length; low < high;) {
+      const middle = (low + high) >>> 1;
+      const run = runs[middle] as Run;
+      if (this.#isBefore(run, run.length - 1, entry, key)) low = middle + 1;
       else high = middle;
     }
-    if (run === runs.length) return { run, at: 0 };
-    const found = runs[run] as Run;
-    let at = 0;
-    for (let high = found.length - 1; at < high;) {
-      const middle = (at + high) >>> 1;
-      if (this.#isBefore(found, middle, entry, key)) at = middle + 1;
+    return low;
+  }
+
+  /** The position for the entry in the run that `#findRun` has found. */
+  #findIn(run: Run, entry: number, key: number): number {
+    let low = 0;
+    for (let high = run.length - 1; low < high;) {
+      const middle = (low + high) >>> 1;
+      if (this.#isBefore(run, middle, entry, key)) low = middle + 1;
       else high = middle;
     }
-    return { run, at };
+    return low;
   }
 
   /** The first position for which `isBefore` is false. */
@@ -378,14 +408,14 @@ export class SortedEntries {
 
   /** For an entry that does not come last. */
   #insert(entry: number, key: number): void {
-    const place = this.#findEntry(entry, key);
-    const run = this.#runs[place.run] as Run;
-    this.#forgetStartsBehind(place.run);
-    if (run.length < entriesMax) return insertAt(run, place.at, entry, key);
+    const number = this.#findRun(entry, key);
+    const run = this.#runs[number] as Run;
+    this.#forgetStartsBehind(number);
+    if (run.length < entriesMax) return insertAt(run, this.#findIn(run, entry, key), entry, key);
     const half = entriesMax / 2;
     const entries = run.entries.slice(half);
     const keys = run.keys?.slice(half);
-    this.#runs.splice(place.run + 1, 0, makeRun(entries, keys, half));
+    this.#runs.splice(number + 1, 0, makeRun(entries, keys, half));
     dropCaches(run);
     run.length = half;
     this.#insert(entry, key);
@@ -426,6 +456,17 @@ function insertAt(run: Run, at: number, entry: number, key: number): void {
   entries[at] = entry;
   if (keys !== undefined) keys[at] = key;
   run.length++;
+}
+
+/** The first position in a run whose key is not below this one. Its last key must not be. */
+function firstAtLeast(keys: Float64Array, { length }: Run, key: number): number {
+  let low = 0;
+  for (let high = length - 1; low < high;) {
+    const middle = (low + high) >>> 1;
+    if ((keys[middle] as number) < key) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }
 
 function reallocate(run: Run, capacity: number): void {

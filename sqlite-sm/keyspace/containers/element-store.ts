@@ -208,19 +208,10 @@ export class ElementStore {
     return hasDetail ? numbers[(offset + lengthBytes) >>> 3] : undefined;
   }
 
-  /** Every change of a large sorted set or stream compares often, so no views are made. */
-  compareRanks(a: number, b: number): number {
-    const first = this.#locate(this.blockOf(a));
-    const firstAt = this.slabs.offset;
-    const second = this.#locate(this.blockOf(b));
-    const secondAt = this.slabs.offset;
-    const firstDetail = first.numbers[(firstAt + lengthBytes) >>> 3] as number;
-    const secondDetail = second.numbers[(secondAt + lengthBytes) >>> 3] as number;
-    if (firstDetail !== secondDetail) return firstDetail < secondDetail ? -1 : 1;
-    return compareNamesAt(first, firstAt, second, secondAt);
-  }
-
-  /** Both must have details. */
+  /**
+   * Both must have details. Every change of a large sorted set or stream compares often, so no
+   * views are made.
+   */
   compareNames(a: number, b: number): number {
     const first = this.#locate(this.blockOf(a));
     const firstAt = this.slabs.offset;

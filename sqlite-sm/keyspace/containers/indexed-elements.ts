@@ -83,10 +83,8 @@ export class IndexedElements implements Large {
     this.#store = new ElementStore(this.#layout.hasValues, source.#store);
     this.#table = source.#table.copy(this.#store.slabs);
     this.#order = source.#order.copy((a, b) => this.#store.numberOf(a) - this.#store.numberOf(b));
-    this.#ranks = source.#ranks?.copy(this.#rankOrder(), (element) =>
-      this.#store.detailOf(element),
-    );
-    this.#list = source.#list?.copy((a, b) => this.#store.compareNames(a, b));
+    this.#ranks = source.#ranks?.copy(this.#byName(), (element) => this.#store.detailOf(element));
+    this.#list = source.#list?.copy(this.#byName());
   }
 
   /**
@@ -349,6 +347,12 @@ export class IndexedElements implements Large {
     return this.#ranks?.length ?? 0;
   }
 
+  /** @internal The rank of the element that was found. */
+  get foundRank(): number {
+    assert(this.#ranks !== undefined && this.#found >= 0, 'An element with a detail was found');
+    return this.#ranks.rankOf(this.#found);
+  }
+
   /** @internal A view, valid until the next change. */
   elementAtRank(rank: number): Element {
     return this.#store.elementAt(this.#ranks!.at(rank));
@@ -565,21 +569,20 @@ export class IndexedElements implements Large {
     this.#list?.removeMarked(marks, elements.length);
   }
 
-  #rankOrder(): (a: number, b: number) => number {
-    if (this.#layout.isRankedByName) return (a, b) => this.#store.compareNames(a, b);
-    return (a, b) => this.#store.compareRanks(a, b);
+  #byName(): (a: number, b: number) => number {
+    return (a, b) => this.#store.compareNames(a, b);
   }
 
   #rank(element: number, staysInList = false): void {
     if (!this.#store.hasDetail(element)) return;
     this.#ranks ??= new SortedEntries(
-      this.#rankOrder(),
+      this.#byName(),
       (element) => this.#store.detailOf(element),
       !this.#layout.isRankedByName,
     );
     this.#ranks.add(element);
     if (staysInList || !this.#isListed(element)) return;
-    this.#list ??= new SortedEntries((a, b) => this.#store.compareNames(a, b));
+    this.#list ??= new SortedEntries(this.#byName());
     this.#list.add(element);
   }
 

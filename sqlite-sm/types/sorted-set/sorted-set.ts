@@ -126,7 +126,7 @@ export class SortedSet implements Collection {
     const { indexed } = this.#members;
     if (indexed === undefined) return this.countBefore(before({ member, score }), score);
     this.#chargeOrder();
-    return indexed.rankedBefore(score, member);
+    return indexed.foundRank;
   }
 
   /** The number of members before the bound. `tie`: the only score at which it compares them. */

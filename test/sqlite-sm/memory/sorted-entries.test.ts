@@ -3,15 +3,16 @@ import { SortedEntries } from '../../../sqlite-sm/memory/sorted-entries.js';
 import { SeededRandom } from '../machine-fixture.js';
 
 describe('SortedEntries', () => {
-  for (const [how, isRising, hasKeys] of [
-    ['mostly at the end', true, false],
-    ['anywhere', false, false],
-    ['anywhere, with sort keys that are often equal', false, true],
+  for (const [how, isRising, ranksPerKey] of [
+    ['mostly at the end', true, undefined],
+    ['anywhere', false, undefined],
+    ['anywhere, with sort keys that are often equal', false, 1],
+    ['anywhere, with sort keys that are equal over several arrays', false, 4000],
   ] as const) {
     it(`are in order, whatever comes and goes ${how}`, () => {
       const random = new SeededRandom(7);
       const ranks: number[] = [];
-      const keyOf = hasKeys ? (entry: number) => Math.floor(ranks[entry]!) : undefined;
+      const keyOf = ranksPerKey && ((entry: number) => Math.floor(ranks[entry]! / ranksPerKey));
       const sorted = new SortedEntries((a, b) => ranks[a]! - ranks[b]!, keyOf);
       const present = new Set<number>();
       for (let step = 0; step < 20_000; step++) {
@@ -35,6 +36,7 @@ describe('SortedEntries', () => {
           );
           const before = [...present].filter((other) => ranks[other]! < ranks[entry]!);
           assert.equal(before.length, rank);
+          assert.equal(sorted.rankOf(entry), rank);
         }
       }
       const expected = [...present].sort((a, b) => ranks[a]! - ranks[b]!);
