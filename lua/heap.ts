@@ -29,7 +29,7 @@ const largeTableNodesMin = 8192;
 
 export class Heap {
   /** Steps that are left. */
-  steps: number;
+  steps = 0;
   /** Returns the size of everything that can be reached. The machine sets this function. */
   measure: () => number = () => 0;
   readonly #unwoundLevelSteps: number;
@@ -40,9 +40,9 @@ export class Heap {
   readonly slotBytes: number;
   readonly countsCopies: boolean;
   /** Bytes that may still be allocated until the next measurement. */
-  #room: number;
+  #room = 0;
   /** All bytes that may be allocated from the beginning until the next measurement. */
-  #granted: number;
+  #granted = 0;
   #numbers: Map<LuaObject, number> | undefined;
 
   constructor(limits: HeapLimits, unwoundLevelSteps = 0, swapSteps = 0) {
@@ -93,6 +93,17 @@ export class Heap {
       this.spend(Math.floor(bytes / unit));
     }
     if (this.#room < 0) this.#makeRoom(bytes);
+  }
+
+  /**
+   * @internal Charges the sum of what some work has cost in another heap. Returns false, and
+   * charges nothing, if the steps would run out or memory would have to be measured on the way.
+   */
+  takeAtOnce(steps: number, bytes: number): boolean {
+    if (this.steps < steps || this.#room < bytes) return false;
+    this.steps -= steps;
+    this.#room -= bytes;
+    return true;
   }
 
   #makeRoom(bytes: number): void {

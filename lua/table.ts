@@ -15,9 +15,12 @@
 // A script can choose keys that collide: any keys in Lua's hash, and numbers in V8's, which has no
 // seed for them. So numbers are found by their links, and a table in which a chain of links gets
 // long indexes its nodes in a way that does not depend on either hash.
+//
+// A small table with only string keys shares its keys and links with others (table-shapes.ts).
 
 import { OperationError } from './errors.js';
-import type { Heap } from './heap.js';
+import { Heap } from './heap.js';
+import { type Addition, type Nodes, Shape, Shapes, shapedNodesMax } from './table-shapes.js';
 import { hashedLengthMax } from './text.js';
 import { LuaObject, type Value } from './values.js';
 
@@ -49,6 +52,9 @@ interface NodeMap extends Map<Value, number> {
 }
 
 export class LuaTable extends LuaObject {
+  /** @internal */
+  static readonly shapes = new Shapes(freeNodes, (shape, key) => LuaTable.#record(shape, key));
+
   readonly typeName = 'table';
   metatable: LuaTable | undefined;
   /** Lua code may not change it. */
@@ -64,6 +70,8 @@ export class LuaTable extends LuaObject {
   #lastFree = 0;
   /** By `#mapKey`. */
   #nodeOf: NodeMap | undefined;
+  /** If set, it owns the keys, the links and the map, and no key has the value nil. */
+  #shape: Shape | undefined;
 
   constructor(heap: Heap, arraySize = 0, nodeCount = 0) {
     super();
@@ -71,7 +79,13 @@ export class LuaTable extends LuaObject {
     heap.allocate(tableBytes);
     heap.spend(4);
     if (arraySize > 0) this.#growArray(arraySize);
-    if (nodeCount > 0) this.#setNodeCount(nodeCount);
+    if (nodeCount > shapedNodesMax) {
+      this.#setNodeCount(nodeCount);
+      return;
+    }
+    const size = nodeCount === 0 ? 0 : this.#payForNodes(nodeCount);
+    this.#takeShape(shapes.empty(size));
+    this.#values = blankValues(size);
   }
 
   /** A table with these values from 1 on, as if they had been set one after another. */
@@ -99,9 +113,12 @@ export class LuaTable extends LuaObject {
     }
     const node = this.#find(key);
     if (node >= 0) {
+      // The next new key may take this node, which the shape would not know.
+      if (value === undefined) this.#leaveShape();
       this.#values[node] = value;
       return;
     }
+    if (typeof key === 'string' && this.#addByShape(key, value)) return;
     if (key === undefined) throw new OperationError('table index is nil');
     if (Number.isNaN(key)) throw new OperationError('table index is NaN');
     this.#insert(key, value);
@@ -271,6 +288,7 @@ export class LuaTable extends LuaObject {
   }
 
   #insert(key: Value, value: Value): void {
+    this.#leaveShape();
     let node = this.#keys.length === 0 ? -1 : this.#mainNode(key);
     if (node < 0 || this.#values[node] !== undefined) {
       const free = this.#takeFree();
@@ -338,6 +356,78 @@ export class LuaTable extends LuaObject {
     return hash;
   }
 
+  // ---------------------------------------------------------------------------- shapes
+
+  /** Adds a key that the table lacks. Returns false if that is left to `#insert`. */
+  #addByShape(key: string, value: Value): boolean {
+    const shape = this.#shape;
+    // The array would take part in a rehash, and a long key has a price for each search.
+    if (shape === undefined || this.#array.length > 0 || key.length >= paidLengthMin) return false;
+    if (value === undefined || shape.nodeOf?.size === shapedNodesMax) return false;
+    const addition = shapes.addition(shape, key);
+    if (addition === undefined) return false;
+    if (!this.#heap.takeAtOnce(addition.steps, addition.bytes)) return false;
+    const { sources } = addition;
+    if (sources !== undefined) {
+      const before = this.#values;
+      this.#values = blankValues(sources.length);
+      for (let node = 0; node < sources.length; node++) {
+        if (sources[node]! >= 0) this.#values[node] = before[sources[node]!];
+      }
+    }
+    this.#values[addition.node] = value;
+    this.#takeShape(addition.shape);
+    return true;
+  }
+
+  /** Inserts the key into a table whose values are the numbers of their nodes. */
+  static #record(shape: Shape, key: string): Addition {
+    const heap = new Heap({ steps: 2 ** 20, bytes: 2 ** 20 });
+    const table = new LuaTable(heap);
+    table.#takeShape(shape);
+    table.#values = shape.keys.map((each, node) => (each === undefined ? undefined : node));
+    const [stepsBefore, bytesBefore] = [heap.stepsUsed, heap.allocatedBytes];
+    table.#insert(key, key);
+    const sources = table.#values.map((source) => (typeof source === 'number' ? source : -1));
+    const isSameSize = sources.length === shape.keys.length;
+    const isInPlace = isSameSize && sources.every((source, node) => source < 0 || source === node);
+    return {
+      key,
+      shape: new Shape({
+        keys: table.#keys,
+        links: table.#next,
+        lastFree: table.#lastFree,
+        nodeOf: table.#nodeOf,
+      }),
+      steps: heap.stepsUsed - stepsBefore,
+      bytes: heap.allocatedBytes - bytesBefore,
+      node: table.#values.indexOf(key),
+      sources: isInPlace ? undefined : sources,
+    };
+  }
+
+  #takeShape(shape: Shape): void {
+    this.#takeNodes(shape);
+    this.#shape = shape;
+  }
+
+  #takeNodes({ keys, links, lastFree, nodeOf }: Nodes): void {
+    this.#keys = keys;
+    this.#next = links;
+    this.#lastFree = lastFree;
+    this.#nodeOf = nodeOf;
+  }
+
+  /** The table gets its own copy of the nodes. */
+  #leaveShape(): void {
+    if (this.#shape === undefined) return;
+    this.#shape = undefined;
+    if (this.#keys.length === 0) return;
+    this.#keys = this.#keys.slice();
+    this.#next = this.#next.slice();
+    this.#nodeOf &&= new Map(this.#nodeOf);
+  }
+
   // ---------------------------------------------------------------------------- sizes
 
   /** Chooses the sizes of both parts anew, with room for one more key. */
@@ -396,21 +486,36 @@ export class LuaTable extends LuaObject {
 
   /** All nodes are free afterwards. */
   #setNodeCount(count: number): void {
+    const size = this.#payForNodes(count);
+    this.#shape = undefined;
+    this.#takeNodes(freeNodes(size));
+    this.#values = blankValues(size);
+  }
+
+  /** Returns the number of nodes that a table with so many keys gets. */
+  #payForNodes(count: number): number {
     const size = count === 0 ? 0 : sizeFor(count);
     this.#heap.allocate(size * nodeBytes);
     this.#heap.spendForNodes(size);
-    this.#lastFree = size;
-    this.#nodeOf = size > scannedNodesMax ? new Map() : undefined;
-    if (size === 0) {
-      this.#keys = noValues;
-      this.#values = noValues;
-      this.#next = noLinks;
-      return;
-    }
-    this.#keys = size <= blanks.length ? blanks.slice(0, size) : new Array(size).fill(undefined);
-    this.#values = this.#keys.slice();
-    this.#next = size <= blanks.length ? endLinks.slice(0, size) : new Array(size).fill(-1);
+    return size;
   }
+}
+
+const { shapes } = LuaTable;
+
+function freeNodes(size: number): Nodes {
+  const nodeOf = size > scannedNodesMax ? new Map() : undefined;
+  return { keys: blankValues(size), links: endsOfChains(size), lastFree: size, nodeOf };
+}
+
+function blankValues(size: number): Value[] {
+  if (size === 0) return noValues;
+  return size <= blanks.length ? blanks.slice(0, size) : new Array(size).fill(undefined);
+}
+
+function endsOfChains(size: number): number[] {
+  if (size === 0) return noLinks;
+  return size <= endLinks.length ? endLinks.slice(0, size) : new Array(size).fill(-1);
 }
 
 /** These are in no map. */

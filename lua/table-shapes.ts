@@ -1,0 +1,110 @@
+// Remembers how small tables grow when they get string keys.
+//
+// Scripts build records with the same fields again and again, in constructors and by decoding JSON.
+// Each record would hash its keys and double its nodes in the same way. So tables that got the same
+// keys in the same order share one shape, which has everything of their nodes but the values. A
+// shape knows which shape follows if a key is added, and what that addition costs.
+//
+// An addition is recorded while the table's own algorithm makes it. No result and no price depends
+// on whether it was remembered, so replicas need not remember the same ones.
+
+import { Buffer } from 'node:buffer';
+import type { Value } from './values.js';
+
+/** In so few nodes no chain gets long enough to be indexed, which would change the shared map. */
+export const shapedNodesMax = 16;
+/** They take about two megabytes. */
+const additionsMax = 2048;
+/**
+ * Tables that are used as dictionaries fill the cache with keys that never come again. So a full
+ * cache is emptied, but so rarely that recording stays a small part of the work.
+ */
+const missesUntilReset = 100 * additionsMax;
+
+/** As the fields of `LuaTable`. Nothing changes them once a shape has them. */
+export interface Nodes {
+  readonly keys: Value[];
+  readonly links: number[];
+  readonly lastFree: number;
+  readonly nodeOf: Map<Value, number> | undefined;
+}
+
+export interface Addition {
+  readonly key: string;
+  readonly shape: Shape;
+  readonly steps: number;
+  readonly bytes: number;
+  /** The node of the new key. */
+  readonly node: number;
+  /** For each node, the node that had its value before, or -1. Undefined if no value moves. */
+  readonly sources: readonly number[] | undefined;
+}
+
+export class Shape implements Nodes {
+  readonly keys: Value[];
+  readonly links: number[];
+  readonly lastFree: number;
+  readonly nodeOf: Map<Value, number> | undefined;
+  readonly additions = new Map<string, Addition>();
+  /** Usually the next one too. Comparing its key is faster than hashing a new string. */
+  lastAddition: Addition | undefined;
+
+  constructor({ keys, links, lastFree, nodeOf }: Nodes) {
+    this.keys = keys;
+    this.links = links;
+    this.lastFree = lastFree;
+    this.nodeOf = nodeOf;
+  }
+}
+
+export class Shapes {
+  readonly #emptyNodes: (size: number) => Nodes;
+  readonly #record: (shape: Shape, key: string) => Addition;
+  /** By their number of nodes. All other shapes are reached from these. */
+  #empty: (Shape | undefined)[] = [];
+  #additionCount = 0;
+  #missCount = 0;
+
+  constructor(
+    emptyNodes: (size: number) => Nodes,
+    record: (shape: Shape, key: string) => Addition,
+  ) {
+    this.#emptyNodes = emptyNodes;
+    this.#record = record;
+  }
+
+  /** The shape of a new table with so many nodes. */
+  empty(size: number): Shape {
+    this.#empty[size] ??= new Shape(this.#emptyNodes(size));
+    return this.#empty[size];
+  }
+
+  /** For a key that the shape lacks. Undefined if the cache is full. */
+  addition(shape: Shape, key: string): Addition | undefined {
+    const { lastAddition } = shape;
+    if (lastAddition !== undefined && lastAddition.key === key) return lastAddition;
+    const addition = shape.additions.get(key) ?? this.#remember(shape, key);
+    if (addition !== undefined) shape.lastAddition = addition;
+    return addition;
+  }
+
+  #remember(shape: Shape, key: string): Addition | undefined {
+    if (this.#additionCount === additionsMax) {
+      this.#missCount++;
+      if (this.#missCount === missesUntilReset) this.reset();
+      return undefined;
+    }
+    this.#additionCount++;
+    // The key may be a view of a long document, which the cache would keep in memory.
+    const addition = this.#record(shape, Buffer.from(key, 'latin1').toString('latin1'));
+    shape.additions.set(addition.key, addition);
+    return addition;
+  }
+
+  /** Tables keep the shapes that they have. */
+  reset(): void {
+    this.#empty = [];
+    this.#additionCount = 0;
+    this.#missCount = 0;
+  }
+}
