@@ -53,4 +53,5 @@ export { encodeReply, type ProtocolVersion, ReplyBuffer } from './reply-encoder.
 export { InPlaceParser, RepeatedRequests } from './request-arguments.js';
 export { RequestParser } from './request-parser.js';
 export { defaultRequestLimits } from './request-scanner.js';
+export { allocateKept } from './short-buffers.js';
 export { putUint32, uint32At, viewOf } from './views.js';

@@ -21,6 +21,7 @@ import {
   verbatimBytes,
   withoutBulks,
 } from '../../resp/internal.js';
+import { toBuffer } from '../base/bytes.js';
 import { luaPrices } from '../base/prices/scripts.js';
 
 const valueBytes = 16;
@@ -54,7 +55,7 @@ function isList(reply: readonly Reply[] | TaggedReply): reply is readonly Reply[
 
 function bytesToText(heap: Heap, bytes: Uint8Array): string {
   heap.allocate(24 + bytes.length);
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
+  return (bytes instanceof Buffer ? bytes : toBuffer(bytes)).toString('latin1');
 }
 
 function listToTable(heap: Heap, replies: readonly Reply[], protocol: ProtocolVersion): LuaTable {

@@ -1,7 +1,7 @@
 // The table `redis` of scripts.
 // https://redis.io/docs/latest/develop/interact/programmability/lua-api/#redis-object
 
-import { Buffer } from 'node:buffer';
+import type { Buffer } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import {
   environmentFunctions,
@@ -28,11 +28,10 @@ import {
   releasedVersion,
   version74,
 } from '../script-compiler/redis-log.js';
+import { argumentBytes } from './argument-bytes.js';
 import type { ScriptCalls } from './script-calls.js';
 
 type Arguments = readonly Value[];
-
-const loopedLengthMax = 32;
 
 function call(machine: Machine, args: Arguments, raises: boolean): Value {
   const calls = machine.host as ScriptCalls;
@@ -60,26 +59,9 @@ function argumentsOf(machine: Machine, args: Arguments): readonly Buffer[] | Lua
     }
     if (typeof arg === 'number') machine.heap.spend(stepsOfText(arg));
     machine.heap.allocate(text.length);
-    given.push(bytesOf(text, given.length));
+    given.push(argumentBytes(text));
   }
   return given;
-}
-
-/** By position in a call: a loop mostly repeats its command and key. Commands never change them. */
-const recent = Array.from({ length: 3 }, () => ({ text: '', bytes: Buffer.alloc(0) }));
-
-function bytesOf(text: string, position: number): Buffer {
-  if (text.length > loopedLengthMax) return Buffer.from(text, 'latin1');
-  const last = recent[position];
-  if (last?.text === text) return last.bytes;
-  // For a short text, a loop is faster than the native call.
-  const bytes = Buffer.allocUnsafe(text.length);
-  for (let at = 0; at < text.length; at++) bytes[at] = text.charCodeAt(at);
-  if (last !== undefined) {
-    last.text = text;
-    last.bytes = bytes;
-  }
-  return bytes;
 }
 
 function aclCheckCmd(machine: Machine, args: Arguments): Value {

@@ -162,7 +162,7 @@ export class ScriptCalls {
     const command = this.#context.commands.find(name as Buffer);
     // Older versions refuse these like the other commands of search.
     if (command?.module === 'search' && !this.keyspace.features.suggestions) return undefined;
-    if (command !== undefined && !command.name.includes('|')) return command;
+    if (command !== undefined && !command.isOfServerCommand) return command;
     const container = (name as Buffer).toString('latin1');
     // The commands that the group gives itself are no script's business.
     const isInternal = /^holt$/i.test(container) && this.keyspace.features.hiddenInternalCommands;

@@ -9,6 +9,7 @@
 // A search goes through all elements, which is faster than any index for up to a few hundred of
 // them. A cursor stands at one of them; a change moves what is behind it.
 
+import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { isSameName, putBytes } from '../../base/bytes.js';
 import type { Element, OnStored } from '../../base/element.js';
@@ -40,8 +41,6 @@ export const packedCountMax = 512;
 export const packedBytesMax = 16 * 1024;
 /** Only tests change this, so that small collections can leave memory element by element. */
 export const packing = { includesPageable: true };
-/** The most bytes that an element needs besides its name and value. */
-const headBytesMax = 8 + 5 + 5 + detailBytes;
 
 export class PackedElements {
   readonly #data: CollectionData;
@@ -256,26 +255,32 @@ export class PackedElements {
    */
   put(element: Element): void {
     const { number, name, value = noBytes, detail } = element;
-    const space = headBytesMax + name.length + value.length;
-    const replacedBytes = this.#nextAt - this.#at;
-    const tailBytes = this.#data.end - this.#nextAt;
-    this.#own(space);
-    this.#details = undefined;
-    const { bytes } = this.#data;
-    const at = this.#at;
     const { hasValues } = this.#layout;
-    // The rest is moved away before the length of the head is known.
-    const tailAt = this.#data.end + space - tailBytes;
-    if (tailBytes > 0) bytes.copyWithin(tailAt, at + replacedBytes, this.#data.end);
-    let end = writeNumber(bytes, at, 2 * number + (detail === undefined ? 0 : 1));
+    const flaggedNumber = 2 * number + (detail === undefined ? 0 : 1);
+    const headBytes =
+      sizeOfNumber(flaggedNumber) +
+      sizeOfLength(name.length) +
+      (hasValues ? sizeOfLength(value.length) : 0) +
+      (detail === undefined ? 0 : detailBytes);
+    const replacedBytes = this.#nextAt - this.#at;
+    const growth = headBytes + name.length + value.length - replacedBytes;
+    this.#own(headBytes + name.length + value.length);
+    this.#details = undefined;
+    const { bytes, end: tailEnd } = this.#data;
+    const at = this.#at;
+    const tailAt = this.#nextAt;
+    const movesTail = tailAt < tailEnd;
+    // The name may be a view of the replaced element, which the tail must not overwrite before it.
+    if (movesTail && growth > 0) bytes.copyWithin(tailAt + growth, tailAt, tailEnd);
+    let end = writeNumber(bytes, at, flaggedNumber);
     end = writeNumber(bytes, end, name.length);
     if (hasValues) end = writeNumber(bytes, end, value.length);
     if (detail !== undefined) end = bytes.writeDoubleLE(detail, end);
+    assert(end === at + headBytes, 'The head has the computed length');
     putBytes(bytes, end, name);
     putBytes(bytes, end + name.length, value);
-    end += name.length + value.length;
-    if (tailBytes > 0) bytes.copyWithin(end, tailAt, tailAt + tailBytes);
-    this.#data.end = end + tailBytes;
+    if (movesTail && growth < 0) bytes.copyWithin(tailAt + growth, tailAt, tailEnd);
+    this.#data.end = tailEnd + growth;
     if (replacedBytes > 0) this.#walked--;
     else if (this.#count !== undefined) this.#count++;
     this.#nextAt = at;
@@ -334,6 +339,11 @@ function lastDifference(name: Uint8Array, bytes: Buffer, start: number): number 
 }
 
 /** Returns the offset after the number. */
+/** As `sizeOfLength`, for a number that may exceed 32 bits. */
+function sizeOfNumber(number: number): number {
+  return number < 128 ? 1 : 1 + sizeOfNumber(Math.floor(number / 128));
+}
+
 function writeNumber(bytes: Buffer, start: number, number: number): number {
   let at = start;
   let rest = number;

@@ -8,14 +8,16 @@ export class KeptReplies {
   byteLength = 0;
   #numbers: number[] = [];
   #replies: Reply[] = [];
+  #lengths: number[] = [];
   /** The elements before this one are forgotten. */
   #head = 0;
 
   /** The number is higher than all others. */
-  add(number: number, reply: Reply): void {
+  add(number: number, reply: Reply, length = keptLength(reply)): void {
     this.#numbers.push(number);
     this.#replies.push(reply);
-    this.byteLength += keptLength(reply);
+    this.#lengths.push(length);
+    this.byteLength += length;
   }
 
   /** Forgets the replies up to this number. */
@@ -23,12 +25,13 @@ export class KeptReplies {
     const numbers = this.#numbers;
     const replies = this.#replies;
     for (; this.#head < numbers.length && numbers[this.#head]! <= confirmed; this.#head++) {
-      this.byteLength -= keptLength(replies[this.#head]!);
+      this.byteLength -= this.#lengths[this.#head]!;
       replies[this.#head] = null;
     }
     if (this.#head * 2 < numbers.length) return;
     this.#numbers = numbers.slice(this.#head);
     this.#replies = replies.slice(this.#head);
+    this.#lengths = this.#lengths.slice(this.#head);
     this.#head = 0;
   }
 

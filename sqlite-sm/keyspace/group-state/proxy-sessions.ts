@@ -168,8 +168,9 @@ export class ProxySessions {
     if (!isOfWait) state.lastTaken = number;
     if (number <= state.confirmed) return;
     const kept = isOfWait ? state.waits : state.replies;
-    const isLost = isLocal || kept.byteLength + keptLength(reply) > keptReplyBytesMax;
-    kept.add(number, isLost ? lostReply : reply);
+    const length = keptLength(reply);
+    if (isLocal || kept.byteLength + length > keptReplyBytesMax) kept.add(number, lostReply);
+    else kept.add(number, reply, length);
   }
 
   /**

@@ -23,9 +23,9 @@ export class ServedWaits {
   /** In the order in which they were served, which is also the order in which the proxy hears. */
   readonly replies = new Map<number, Reply>();
 
-  add(number: number, reply: Reply): void {
+  add(number: number, reply: Reply, length = keptLength(reply)): void {
     this.replies.set(number, reply);
-    this.byteLength += keptLength(reply);
+    this.byteLength += length;
   }
 
   /** Forgets this reply and all earlier ones. Returns false if it is not kept. */

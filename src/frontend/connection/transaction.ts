@@ -11,6 +11,7 @@
 // order, on the replica that answers. One of them may change the meaning of commands after EXEC
 // (SELECT, HELLO), so these wait for it; see `Connection.hasOpenTransaction`.
 
+import { allocateKept } from '../../../resp/internal.js';
 import {
   type Command,
   commandByteLength,
@@ -50,6 +51,7 @@ const itemBytes = 64;
 /** The same for each member of `slots`. */
 const slotBytes = 40;
 const recordsBytesMin = 512;
+const noRecords = Buffer.alloc(0);
 /** Outside the log a transaction cannot pause. A pipeline of reads also runs 64 at a time. */
 const plainReadsMax = { all: 1000, slow: 64 };
 
@@ -92,7 +94,7 @@ export class Transaction {
   readonly slots = new Set<number>();
   /** In order. A number is the offset of a record. */
   readonly #items: (number | ServerCall)[] = [];
-  #records: Buffer = Buffer.alloc(0);
+  #records: Buffer = noRecords;
   #recordsEnd = 0;
   #serverCallBytes = 0;
   #serverCallCount = 0;
@@ -185,10 +187,8 @@ export class Transaction {
   #grow(byteLength: number): void {
     const needed = this.#recordsEnd + byteLength;
     if (needed <= this.#records.length) return;
-    const larger = Buffer.allocUnsafeSlow(
-      Math.max(needed, this.#records.length * 2, recordsBytesMin),
-    );
-    this.#records.copy(larger, 0, 0, this.#recordsEnd);
+    const larger = allocateKept(Math.max(needed, this.#records.length * 2, recordsBytesMin));
+    if (this.#recordsEnd > 0) this.#records.copy(larger, 0, 0, this.#recordsEnd);
     this.#records = larger;
   }
 }
