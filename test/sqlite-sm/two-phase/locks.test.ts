@@ -10,6 +10,7 @@ import {
   takeSlotsArgs,
 } from '../../../sqlite-sm/index.js';
 import { packRelease, type SlotLock, twoPhaseArgs } from '../../../sqlite-sm/internal.js';
+import { KeyOrders } from '../../../sqlite-sm/memory/key-orders.js';
 import {
   encodeBatch,
   encodeTransactionRecord,
@@ -113,6 +114,28 @@ describe('A lock on slots', () => {
     assert.deepEqual(harness.run('XRANGE', '{t}x', '-', '+'), [[id, ['a', 'b']]]);
     harness.reopen();
     assert.deepEqual(harness.machine.twoPhase.locks, []);
+  });
+
+  it('on all slots spares the leader the search for due keys', () => {
+    harness.run('SET', '{t}', '1', 'PX', '1');
+    const slots = Array.from({ length: 16_001 }, (_, each) => each);
+    const parts = [encodeTransactionRecord([])];
+    const number = harness.run(
+      ...twoPhaseArgs.hold({ batchId: 'r', coordinator: 1, slots, parts }),
+    );
+    const { refsByExpiry } = KeyOrders.prototype;
+    let searchCount = 0;
+    KeyOrders.prototype.refsByExpiry = function () {
+      searchCount++;
+      return refsByExpiry.call(this);
+    };
+    try {
+      assert.deepEqual([harness.machine.hasDueKeys(harness.nowMs + 5), searchCount], [false, 0]);
+      release({ number } as SlotLock, []);
+      assert.deepEqual([harness.machine.hasDueKeys(harness.nowMs + 5), searchCount], [true, 1]);
+    } finally {
+      KeyOrders.prototype.refsByExpiry = refsByExpiry;
+    }
   });
 
   it('keeps its keys from eviction, flushes, scripts and a hand-over', () => {
