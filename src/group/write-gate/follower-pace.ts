@@ -41,6 +41,12 @@ const measuredSecondsMin = 2;
  */
 const lostSecondsMax = 3;
 /**
+ * A follower with less than this share of the clients' rate may lose more time. Its log waits
+ * behind its own snapshot and write-backs, so it often stores nothing for seconds. If it were left
+ * behind then, clients would write in a moment what takes it long, and it would not recover.
+ */
+const slowFollower = { share: 1 / 2, lostSecondsMax: 10 };
+/**
  * Writes are paced so that the follower needs this long to work off its lag. Below half of this
  * time, nothing is slowed.
  */
@@ -99,28 +105,32 @@ export class FollowerPace {
     this.#recentBytes = this.#recentBytes * recentWeight + progressBytes;
     this.#recentSeconds = this.#recentSeconds * recentWeight + seconds;
     this.#silentSeconds = this.isLagging && progressBytes === 0 ? this.#silentSeconds + seconds : 0;
-    this.#countLostTime(sample);
-    this.leftBehind = isAtLimit ? this.#judge(offeredRate) : undefined;
-    const followedRate = Math.min(this.#rateFor(lagBytes), allowedRate);
+    const isSlow = this.speed !== undefined && this.speed < slowFollower.share * offeredRate;
+    const isPatient = isSlow && this.leftBehind === undefined;
+    const patienceSeconds = isPatient ? slowFollower.lostSecondsMax : lostSecondsMax;
+    this.#countLostTime(sample, patienceSeconds);
+    this.leftBehind = isAtLimit ? this.#judge(offeredRate, patienceSeconds) : undefined;
+    const followedRate = Math.min(this.#rateFor(lagBytes, isSlow), allowedRate);
     const rate = Math.max(followedRate, slowestShare * offeredRate);
     this.bytesPerSecond = this.leftBehind === undefined ? rate : Number.POSITIVE_INFINITY;
   }
 
-  #countLostTime({ seconds, progressBytes, offeredRate }: FollowerSample): void {
+  #countLostTime(sample: FollowerSample, patienceSeconds: number): void {
+    const { seconds, progressBytes, offeredRate } = sample;
     // The time that a follower at the lower threshold would have needed for the same progress.
     const keptUpSeconds = progressBytes / Math.max(1, leftShare * offeredRate);
     const lostSeconds = this.isLagging ? this.#lostSeconds + seconds - keptUpSeconds : 0;
-    this.#lostSeconds = Math.min(Math.max(0, lostSeconds), lostSecondsMax);
-    if (this.#lostSeconds < lostSecondsMax || this.leftBehind !== undefined) return;
+    this.#lostSeconds = Math.min(Math.max(0, lostSeconds), patienceSeconds);
+    if (this.#lostSeconds < patienceSeconds || this.leftBehind !== undefined) return;
     // The follower is about to be left behind. Its average speed is reset, because the samples from
     // before the fault would make the group wait for it again at once.
     this.#bytes = 0;
     this.#seconds = 0;
   }
 
-  #judge(offeredRate: number): FollowerPace['leftBehind'] {
-    if (this.#silentSeconds >= lostSecondsMax) return 'silent';
-    if (this.#lostSeconds >= lostSecondsMax) return 'slow';
+  #judge(offeredRate: number, patienceSeconds: number): FollowerPace['leftBehind'] {
+    if (this.#silentSeconds >= patienceSeconds) return 'silent';
+    if (this.#lostSeconds >= patienceSeconds) return 'slow';
     const { speed } = this;
     if (speed === undefined) return this.leftBehind;
     if (speed >= awaitedShare * offeredRate) return undefined;
@@ -129,14 +139,17 @@ export class FollowerPace {
     return this.leftBehind === undefined ? undefined : 'slow';
   }
 
-  #rateFor(lagBytes: number): number {
-    const { speed } = this;
-    if (!this.isLagging || !speed) return Number.POSITIVE_INFINITY;
+  #rateFor(lagBytes: number, isSlow: boolean): number {
+    const { speed: average } = this;
+    if (!this.isLagging || !average) return Number.POSITIVE_INFINITY;
+    const recentSpeed = this.#recentSeconds > 0 ? this.#recentBytes / this.#recentSeconds : average;
+    // When its snapshot begins, a slow follower falls to a fraction of its average. A lag that was
+    // measured by the average would then take it over ten seconds after a failover.
+    const speed = isSlow ? Math.min(average, recentSpeed) : average;
     const lagSeconds = lagBytes / speed;
     if (lagSeconds < targetSeconds / 2) return Number.POSITIVE_INFINITY;
     const share = 1 + (targetSeconds - lagSeconds) / correctionSeconds;
     if (share > catchUpShare) return speed * share;
-    const recentSpeed = this.#recentSeconds > 0 ? this.#recentBytes / this.#recentSeconds : speed;
     return Math.min(speed * catchUpShare, recentSpeed * recent.share);
   }
 }

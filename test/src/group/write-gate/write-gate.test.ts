@@ -242,6 +242,33 @@ describe('The backlog of followers', () => {
     }
   });
 
+  it('goes on waiting for a slow one whose log waits for seconds behind its snapshot', () => {
+    const group = Object.assign(new Group(), { speed: 5 * MiB });
+    group.run(30);
+    for (let cycle = 0; cycle < 20; cycle += 1) {
+      group.speed = 0;
+      assert(group.run(4) < 0.35, `clients were let go in cycle ${cycle}`);
+      group.speed = 6 * MiB;
+      assert(group.run(4) < 0.35, `clients were let go after cycle ${cycle}`);
+      assert(group.lagSeconds < 5, `${group.lagSeconds} s behind`);
+    }
+    group.speed = 0;
+    group.run(10.4);
+    assert(group.run(60) > 0.99);
+    assert.deepEqual(group.causes, ['silent']);
+  });
+
+  it('shortens the lag of a slow one whose speed goes on falling', () => {
+    const group = Object.assign(new Group(), { speed: 8 * MiB });
+    group.run(30);
+    for (let second = 0; second < 40; second += 1) {
+      group.speed = Math.max(2 * MiB, 0.93 * group.speed);
+      group.run(1);
+      assert(group.lagSeconds < 8, `${group.lagSeconds} s behind after ${second} s`);
+    }
+    assert.deepEqual(group.causes, []);
+  });
+
   it('stops the lag from growing soon after one that it waits for has become much slower', () => {
     const group = Object.assign(new Group(), { speed: 14 * MiB });
     group.run(100);
