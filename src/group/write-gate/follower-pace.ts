@@ -43,7 +43,7 @@ const lostSecondsMax = 3;
 /**
  * A follower with less than this share of the clients' rate may lose more time. Its log waits
  * behind its own snapshot and write-backs, so it often stores nothing for seconds. If it were left
- * behind then, clients would write in a moment what takes it long, and it would not recover.
+ * behind at each such pause, the clients' bursts would add more to its lag than it can work off.
  */
 const slowFollower = { share: 1 / 2, lostSecondsMax: 10 };
 /**
@@ -78,6 +78,8 @@ export class FollowerPace {
   #recentSeconds = 0;
   /** See `lostSecondsMax`. */
   #lostSeconds = 0;
+  /** Before it began to lose time. A disk that hangs must not earn patience by doing so. */
+  #wasSlow = false;
   /** For how long it has lagged without any progress. */
   #silentSeconds = 0;
 
@@ -106,7 +108,8 @@ export class FollowerPace {
     this.#recentSeconds = this.#recentSeconds * recentWeight + seconds;
     this.#silentSeconds = this.isLagging && progressBytes === 0 ? this.#silentSeconds + seconds : 0;
     const isSlow = this.speed !== undefined && this.speed < slowFollower.share * offeredRate;
-    const isPatient = isSlow && this.leftBehind === undefined;
+    if (this.#lostSeconds === 0) this.#wasSlow = isSlow;
+    const isPatient = this.#wasSlow && this.leftBehind === undefined;
     const patienceSeconds = isPatient ? slowFollower.lostSecondsMax : lostSecondsMax;
     this.#countLostTime(sample, patienceSeconds);
     this.leftBehind = isAtLimit ? this.#judge(offeredRate, patienceSeconds) : undefined;

@@ -258,6 +258,14 @@ describe('The backlog of followers', () => {
     assert.deepEqual(group.causes, ['silent']);
   });
 
+  it('has no such patience with one that seems slow only because it hangs', () => {
+    const group = Object.assign(new Group(), { speed: 9 * MiB });
+    group.run(100);
+    group.speed = 0;
+    group.run(3.4);
+    assert(group.run(10) > 0.99);
+  });
+
   it('shortens the lag of a slow one whose speed goes on falling', () => {
     const group = Object.assign(new Group(), { speed: 8 * MiB });
     group.run(30);
