@@ -8,7 +8,6 @@
 // An addition is recorded while the table's own algorithm makes it. No result and no price depends
 // on whether it was remembered, so replicas need not remember the same ones.
 
-import { Buffer } from 'node:buffer';
 import type { Value } from './values.js';
 
 /** In so few nodes no chain gets long enough to be indexed, which would change the shared map. */
@@ -95,8 +94,8 @@ export class Shapes {
       return undefined;
     }
     this.#additionCount++;
-    // The key may be a view of a long document, which the cache would keep in memory.
-    const addition = this.#record(shape, Buffer.from(key, 'latin1').toString('latin1'));
+    // The key may be a view of a long document, which the cache would keep without a copy.
+    const addition = this.#record(shape, [...key].join(''));
     shape.additions.set(addition.key, addition);
     return addition;
   }

@@ -8,7 +8,7 @@ import { SeededRandom } from '../sqlite-sm/machine-fixture.js';
 const { shapes } = LuaTable;
 const ample = { steps: 2 ** 30, bytes: 2 ** 30 };
 const names = Array.from({ length: 24 }, (_, at) => `${'field'.repeat(at % 5)}${at}`);
-const otherKeys = [1, 2, 3, 0.5, true, '', 'x'.repeat(70)];
+const otherKeys = [1, 2, 3, 0.5, true, '', 'x'.repeat(70), '\xff', '€'];
 
 /** Builds some tables side by side, and returns all that a script could see after each change. */
 function trace(seed: number, limits: typeof ample): unknown[] {

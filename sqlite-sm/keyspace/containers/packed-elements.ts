@@ -338,12 +338,12 @@ function lastDifference(name: Uint8Array, bytes: Buffer, start: number): number 
   return at;
 }
 
-/** Returns the offset after the number. */
 /** As `sizeOfLength`, for a number that may exceed 32 bits. */
 function sizeOfNumber(number: number): number {
   return number < 128 ? 1 : 1 + sizeOfNumber(Math.floor(number / 128));
 }
 
+/** Returns the offset after the number. */
 function writeNumber(bytes: Buffer, start: number, number: number): number {
   let at = start;
   let rest = number;
