@@ -8,7 +8,7 @@
 // order therefore keep a numeric sort key beside each entry, and compare entries only when their
 // keys are equal. That takes 8 bytes an entry and avoids most cache misses of a search. Equal keys
 // are common, because scores are small integers and a batch of commands has one time. So an entry
-// that is already in the list is found among those of its key by its number, without comparisons.
+// that is already in the list is found in its array by its number, without reading other entries.
 //
 // The rank of an entry is its number in the order, from 0. How many entries lie before each array
 // is counted when a rank is asked for, and kept up to the first array that has changed since.

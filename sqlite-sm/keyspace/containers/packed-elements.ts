@@ -270,7 +270,8 @@ export class PackedElements {
     const at = this.#at;
     const tailAt = this.#nextAt;
     const movesTail = tailAt < tailEnd;
-    // The name may be a view of the replaced element, which the tail must not overwrite before it.
+    // If the element shrinks, the tail moves last. The name may be a view of the old element, and
+    // the tail would overwrite it.
     if (movesTail && growth > 0) bytes.copyWithin(tailAt + growth, tailAt, tailEnd);
     let end = writeNumber(bytes, at, flaggedNumber);
     end = writeNumber(bytes, end, name.length);
