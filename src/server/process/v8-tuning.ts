@@ -16,6 +16,14 @@ import { nodeTimers } from '../../../raft/internal.js';
  */
 const heapGrowthPercent = 400;
 
+/**
+ * For how many full collections V8 keeps the hidden class of objects of which none is alive. Most
+ * objects of a command exist only while it runs, and collections end between two commands. By
+ * default V8 would drop these classes at every third collection, and with them the optimized code
+ * of all commands, which it would then compile again.
+ */
+const keptClassCollections = 1_000_000_000;
+
 const checkMs = 1000;
 /** The server is under load when its event loop has worked for so long between two checks. */
 const busyMsMin = 50;
@@ -38,6 +46,7 @@ export function tuneV8WhenBusy(): void {
 
 function tune(): void {
   v8.setFlagsFromString(`--heap-growing-percent=${heapGrowthPercent}`);
+  v8.setFlagsFromString(`--retain-maps-for-n-gc=${keptClassCollections}`);
   // Waiting commands survive a collection. V8 would conclude that all of them live long, and create
   // them in the old generation, where they keep their arguments alive until a full collection.
   v8.setFlagsFromString('--no-allocation-site-pretenuring');
