@@ -11,6 +11,7 @@ import { join, relative } from 'node:path';
 import { build, type Plugin } from 'rolldown';
 import { bundleLibraries } from './bundle-libraries.js';
 import { precompile } from './precompile.js';
+import { withoutPrivateGetters } from './private-getters.js';
 
 const dist = join(import.meta.dirname, '..');
 const bundles = join(dist, 'bundles');
@@ -48,6 +49,11 @@ const constantClasses: Plugin = {
   renderChunk: (code) => code.replace(/^var (?=[\w$]+ = class\b)/gm, 'const '),
 };
 
+const privateMethods: Plugin = {
+  name: 'private-methods',
+  transform: { filter: { code: 'get #' }, handler: withoutPrivateGetters },
+};
+
 fs.rmSync(bundles, { recursive: true, force: true });
 // Workers are built apart, so that they get only the parts of shared modules that they use.
 for (const [name, programs] of Object.entries({
@@ -65,7 +71,7 @@ for (const [name, programs] of Object.entries({
     external: /^[^./]/,
     // No module is imported for its side effects.
     treeshake: { moduleSideEffects: false },
-    plugins: [relocate, escapeToAscii, constantClasses],
+    plugins: [relocate, privateMethods, escapeToAscii, constantClasses],
     output: { dir: bundles, chunkFileNames: `${name}.js`, comments: false, minify: false },
   });
 }
