@@ -4,8 +4,9 @@
 // In live.db, and wherever else a sorted set is copied to, members are in the order in which they
 // were added.
 
+import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
-import { toBuffer } from '../../base/bytes.js';
+import { compareName } from '../../base/bytes.js';
 import type { Element, NumberRange, OnStored } from '../../base/element.js';
 import { featuresAt } from '../../base/versions.js';
 import type { CollectionData, ElementNote } from '../../keyspace/containers/collection-data.js';
@@ -24,6 +25,7 @@ import * as parts from '../../keyspace/containers/named-parts.js';
 import { type PackedLayout, packedCountMax } from '../../keyspace/containers/packed-elements.js';
 import { PagedElements } from '../../keyspace/containers/paged/paged-elements.js';
 import type { Large } from '../../memory/large-values.js';
+import { copyOfMember, type PackedMember, sortedMembers } from './packed-members.js';
 
 /**
  * Redis' `zset-max-listpack-entries` and `zset-max-listpack-value`. A sorted set that was larger
@@ -70,7 +72,7 @@ export class SortedSet implements Collection {
   readonly data: CollectionData;
   readonly #members: NamedElements;
   /** Few members, in their order, as long as nothing changes. */
-  #ordered: readonly ScoredMember[] | undefined;
+  #ordered: readonly PackedMember[] | undefined;
   /** The same for the budget, which does not know whether there is an index. */
   #isOrderPaid = false;
 
@@ -123,10 +125,15 @@ export class SortedSet implements Collection {
   rank(member: Buffer): number | undefined {
     const score = this.score(member);
     if (score === undefined) return undefined;
-    const { indexed } = this.#members;
-    if (indexed === undefined) return this.countBefore(before({ member, score }), score);
+    const { many, indexed } = this.#members;
     this.#chargeOrder();
-    return indexed.foundRank;
+    if (indexed !== undefined) return indexed.foundRank;
+    if (many !== undefined) return this.countBefore(before({ member, score }), score);
+    let rank = 0;
+    this.#members.visit((bytes, start, end, _, other) => {
+      if (other === score ? compareName(bytes, start, end, member) < 0 : other! < score) rank++;
+    });
+    return rank;
   }
 
   /** The number of members before the bound. `tie`: the only score at which it compares them. */
@@ -143,13 +150,13 @@ export class SortedSet implements Collection {
     if (bound.member === undefined) {
       // Such a bound is behind all members up to some score, so they need not be sorted.
       let count = 0;
-      this.#members.visit((bytes, start, end, _, score) => {
-        if (bound.isAfter(score as number, () => toBuffer(bytes.subarray(start, end)))) count++;
+      this.#members.visit((_bytes, _start, _nameEnd, _end, score) => {
+        if (bound.isAfter(score as number, noMember)) count++;
       });
       return count;
     }
     const members = this.#inOrder();
-    const end = members.findIndex(({ score, member }) => !bound.isAfter(score, () => member));
+    const end = members.findIndex((each) => !bound.isAfter(each.score, () => copyOfMember(each)));
     return end < 0 ? members.length : end;
   }
 
@@ -170,7 +177,7 @@ export class SortedSet implements Collection {
     let low = 0;
     for (let high = this.count; low < high;) {
       const rank = isLinear ? low : (low + high) >>> 1;
-      const member = indexed?.nameAtRank(rank) ?? this.#inOrder()[rank]!.member;
+      const member = indexed?.nameAtRank(rank) ?? copyOfMember(this.#inOrder()[rank]!);
       if (bound.isAfter(0, () => member)) low = rank + 1;
       else high = rank;
     }
@@ -185,8 +192,8 @@ export class SortedSet implements Collection {
     if (indexed === undefined) {
       const found = this.#inOrder().slice(first, end);
       budget.visit(found.length);
-      for (const { member } of found) budget.copy(member.length, objectsOfMember);
-      return found;
+      for (const each of found) budget.copy(each.end - each.start, objectsOfMember);
+      return found.map((each) => ({ member: copyOfMember(each), score: each.score }));
     }
     const members: ScoredMember[] = [];
     this.visit(first, end, (score, member) => {
@@ -210,9 +217,9 @@ export class SortedSet implements Collection {
     if (end > first && indexed === undefined) {
       this.#inOrder()
         .slice(first, end)
-        .every(({ score, member }) => {
+        .every((each) => {
           visited++;
-          return onMember(score, member);
+          return onMember(each.score, copyOfMember(each));
         });
     } else if (end > first && indexed !== undefined) {
       const onElement = ({ name, detail }: Element): boolean => {
@@ -233,8 +240,8 @@ export class SortedSet implements Collection {
       return indexed.visitRanks(isReverse ? end - 1 : first, end - first, isReverse, onMember);
     }
     const members = this.#inOrder().slice(first, end);
-    for (const { member, score } of isReverse ? members.reverse() : members) {
-      onMember(member, 0, member.length, member.length, score);
+    for (const each of isReverse ? members.reverse() : members) {
+      onMember(each.bytes, each.start, each.end, each.end, each.score);
     }
   }
 
@@ -244,11 +251,11 @@ export class SortedSet implements Collection {
     this.#chargeOrder();
     this.#chargeRemoval(first, end);
     if (this.#members.many === undefined) {
-      const removed: Buffer[] = [];
-      this.visit(first, end, (_, member) => removed.push(Buffer.from(member)) > 0);
+      const removed = end > first ? this.#inOrder().slice(first, end).map(copyOfMember) : [];
+      this.data.owner.budget.visit(removed.length);
       this.#members.removeNamed(removed, removed.length);
     } else {
-      // As `visit` does: both are the same to the budget.
+      // Both forms are the same to the budget.
       this.data.owner.budget.visit(end - first);
       this.#members.removeRanks(first, end);
     }
@@ -347,14 +354,8 @@ export class SortedSet implements Collection {
     this.#isOrderPaid = false;
   }
 
-  #inOrder(): readonly ScoredMember[] {
-    if (this.#ordered !== undefined) return this.#ordered;
-    const members: ScoredMember[] = [];
-    this.#members.walk(Number.NEGATIVE_INFINITY, ({ name, detail }) => {
-      members.push({ member: Buffer.from(name), score: detail as number });
-      return true;
-    });
-    this.#ordered = members.sort(compareMembers);
+  #inOrder(): readonly PackedMember[] {
+    this.#ordered ??= sortedMembers(this.#members);
     return this.#ordered;
   }
 }
@@ -362,6 +363,10 @@ export class SortedSet implements Collection {
 export function compareMembers(a: ScoredMember, b: ScoredMember): number {
   if (a.score !== b.score) return a.score < b.score ? -1 : 1;
   return Buffer.compare(a.member, b.member);
+}
+
+function noMember(): Buffer {
+  assert.fail('A bound without a member compares no members');
 }
 
 function before({ member, score }: ScoredMember): Bound {

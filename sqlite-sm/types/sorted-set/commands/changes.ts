@@ -57,8 +57,10 @@ function isDigit(byte: number | undefined): boolean {
   return byte !== undefined && byte >= 0x30 && byte <= 0x39;
 }
 
+const asIncrement = { ...noOptions, incr: true };
+
 function zincrby(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  return add(keyspace, args[1] as Buffer, args.slice(2), { ...noOptions, incr: true });
+  return add(keyspace, args[1] as Buffer, args.slice(2), asIncrement);
 }
 
 /** `pairs` has scores and members in turn. */
