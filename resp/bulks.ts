@@ -187,8 +187,8 @@ export function copyText(
   return at + length;
 }
 
-/** Writes a length. Returns where it ends. */
-function putDigits(target: Buffer, start: number, length: number): number {
+/** Writes a whole number from 0 to 2 ** 31, such as a length. Returns where it ends. */
+export function putDigits(target: Buffer, start: number, length: number): number {
   if (length < 10) {
     target[start] = zero + length;
     return start + 1;

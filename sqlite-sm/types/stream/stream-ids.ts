@@ -10,6 +10,7 @@ import { Buffer } from 'node:buffer';
 export type StreamId = string;
 
 const unsignedMax = 2n ** 64n - 1n;
+const lastSequenceText = String(unsignedMax);
 /** The next character is `a`, which stands for one digit. */
 const codeBeforeLetters = 0x60;
 /** Redis takes longer texts as invalid. */
@@ -100,6 +101,11 @@ function parseUnsigned(text: string): string | undefined {
 
 /** Undefined after the last possible id. */
 export function idAfter(id: StreamId): StreamId | undefined {
+  const lastDigit = id.charCodeAt(id.length - 1);
+  // Nine times in ten, only the last digit changes.
+  if (lastDigit < nine && !id.endsWith(lastSequenceText)) {
+    return id.slice(0, -1) + String.fromCharCode(lastDigit + 1);
+  }
   const [time, sequence] = digitsOf(id);
   if (sequence.length <= exactDigits) return makeId(time, Number(sequence) + 1);
   if (BigInt(sequence) < unsignedMax) return makeId(time, BigInt(sequence) + 1n);
@@ -113,10 +119,13 @@ export function idBefore(id: StreamId): StreamId | undefined {
   return time === '0' ? undefined : makeId(BigInt(time) - 1n, unsignedMax);
 }
 
+/** The first id of the time that `nextId` got last. All commands of a log entry have one time. */
+let present = { ms: 0, id: idMin };
+
 /** The id that an entry gets at this time, behind `last`; undefined when there is none left. */
 export function nextId(last: StreamId, nowMs: number): StreamId | undefined {
-  const now = makeId(nowMs, 0);
-  return now > last ? now : idAfter(last);
+  if (nowMs !== present.ms) present = { ms: nowMs, id: makeId(nowMs, 0) };
+  return present.id > last ? present.id : idAfter(last);
 }
 
 /** The same for a time that the client gives, as an id without sequence number. */

@@ -1,7 +1,9 @@
 // The short ASCII texts in the names and values of a stream's own elements. A command on a stream
 // reads and writes several, and `Buffer.from` or `split` would take longer than the change itself.
 
+import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
+import { putDigits } from '../../../resp/internal.js';
 import { type Integer, parseInteger } from '../../base/integers.js';
 
 const reusedLengthMax = 256;
@@ -35,6 +37,38 @@ export function putAscii(target: Buffer, start: number, text: string): number {
   return start + text.length;
 }
 
+/** Writes short words, separated by single spaces, into memory that it uses again. */
+export class WordWriter {
+  readonly #bytes = Buffer.alloc(reusedLengthMax);
+  readonly #viewsByLength: Buffer[] = [];
+  /** Behind the space that follows the last word. */
+  #end = 0;
+
+  text(word: string): void {
+    this.#endWord(putAscii(this.#bytes, this.#end, word));
+  }
+
+  integer(value: Integer): void {
+    const isSmall = typeof value === 'number' && value >= 0 && value < 2 ** 31;
+    if (isSmall) this.#endWord(putDigits(this.#bytes, this.#end, value));
+    else this.text(String(value));
+  }
+
+  /** The words since the last call. Valid until the next word is written. */
+  take(): Buffer {
+    const length = this.#end - 1;
+    this.#end = 0;
+    assert(length >= 0 && length < reusedLengthMax, 'There are words, and they fit');
+    this.#viewsByLength[length] ??= this.#bytes.subarray(0, length);
+    return this.#viewsByLength[length];
+  }
+
+  #endWord(end: number): void {
+    this.#bytes[end] = space;
+    this.#end = end + 1;
+  }
+}
+
 /** Reads words that are separated by single spaces. */
 export class WordReader {
   readonly #bytes: Buffer;
@@ -45,9 +79,18 @@ export class WordReader {
     this.#bytes = bytes;
   }
 
-  text(): string {
+  /** Comparing the word with a `likely` one is faster than making a new string. */
+  text(likely = ''): string {
     this.#advance();
-    return this.#bytes.toString('latin1', this.#start, this.#end);
+    return this.#is(likely) ? likely : this.#bytes.toString('latin1', this.#start, this.#end);
+  }
+
+  #is(word: string): boolean {
+    if (this.#end - this.#start !== word.length) return false;
+    for (let at = word.length - 1; at >= 0; at--) {
+      if (this.#bytes[this.#start + at] !== word.charCodeAt(at)) return false;
+    }
+    return true;
   }
 
   /** 0 after the last word. */

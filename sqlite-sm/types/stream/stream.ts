@@ -4,9 +4,7 @@
 // All of it is elements, in parts:
 //
 //   0       an entry: its id                   fields and values (netstrings.ts)
-//   1       the stream itself: `H`             length, last id, entries ever added, the highest id
-//                                              that XDEL has deleted, the last number given below,
-//                                              and `firstNodeGaps` unless it is 0
+//   1       the stream itself: `H`             see stream-head.ts
 //           other names                        see claim-queue.ts and stream-producers.ts
 //   2, 3    groups and their consumers         see stream-groups.ts
 //   others  what is pending for the consumer of this number
@@ -31,16 +29,14 @@ import { notesOf } from './notes.js';
 import { headPart, PartedElements } from './parted-elements.js';
 import type { StreamElements } from './stream-elements.js';
 import { StreamGroups } from './stream-groups.js';
+import { type Head, lastFixedPart, readHead, writeHead } from './stream-head.js';
 import { idMin, type StreamId } from './stream-ids.js';
 import type { StreamPages } from './stream-pages.js';
 import { StreamProducers } from './stream-producers.js';
 import { entriesPart } from './stream-segment.js';
-import { ReusedBuffer, WordReader } from './stream-texts.js';
+import { ReusedBuffer } from './stream-texts.js';
 
-export { entriesPart };
-
-/** Consumers have the numbers above, as parts of their own. */
-export const lastFixedPart = 3;
+export { entriesPart, lastFixedPart };
 
 /** Objects for an entry in a reply, besides its fields and values. */
 const objectsOfEntry = 3;
@@ -67,24 +63,6 @@ export interface StreamEntry {
 
 /** What a stream knows of itself, without its entries and groups. */
 export type StreamEnds = Pick<Stream, 'length' | 'firstId' | 'lastId' | 'addedCount' | 'deletedId'>;
-
-interface Head {
-  readonly length: number;
-  readonly lastId: StreamId;
-  readonly addedCount: Integer;
-  readonly deletedId: StreamId;
-  readonly lastNumber: number;
-  readonly firstNodeGaps: number;
-}
-
-const newHead: Head = {
-  length: 0,
-  lastId: idMin,
-  addedCount: 0,
-  deletedId: idMin,
-  lastNumber: lastFixedPart,
-  firstNodeGaps: 0,
-};
 
 export class Stream implements Collection {
   readonly data: CollectionData;
@@ -177,9 +155,7 @@ export class Stream implements Collection {
     } = changes;
     this.#head = { length, lastId, addedCount, deletedId, lastNumber, firstNodeGaps };
     this.#firstId = undefined;
-    const gaps = firstNodeGaps === 0 ? '' : ` ${firstNodeGaps}`;
-    const text = `${length} ${lastId} ${addedCount} ${deletedId} ${lastNumber}${gaps}`;
-    this.#parts.put(headPart, headName, reused.ofText(text));
+    this.#parts.put(headPart, headName, writeHead(this.#head));
   }
 
   get #state(): Head {
@@ -372,20 +348,7 @@ export function isNewerElement({ detail, name }: Element): boolean {
   return detail === headPart && !headName.equals(name);
 }
 
-/** Valid until the next call, or the next change of the head. */
+/** Valid until the next call. */
 function nameOf(id: StreamId): Buffer {
   return reused.ofText(id);
-}
-
-export function readHead(text: Buffer | undefined): Head {
-  if (text === undefined) return newHead;
-  const words = new WordReader(text);
-  return {
-    length: words.number(),
-    lastId: words.text(),
-    addedCount: words.integer(),
-    deletedId: words.text(),
-    lastNumber: words.number(),
-    firstNodeGaps: words.number(),
-  };
 }

@@ -136,13 +136,21 @@ export function parseTrimOptions(
   return { trimming, idempotence, needsStream, chooseId, end: at };
 }
 
-function mayBeNewerOption(word: Buffer): boolean {
-  return parsePolicy(word) !== undefined || isWord(word, 'idmp') || isWord(word, 'idmpauto');
+/** The options of XADD end at the id, which is usually `*`. */
+function mayHaveNewerOption(args: readonly Buffer[]): boolean {
+  for (let at = 2; at < args.length; at++) {
+    const word = args[at] as Buffer;
+    if (isWord(word, '*')) return false;
+    if (parsePolicy(word) !== undefined || isWord(word, 'idmp') || isWord(word, 'idmpauto')) {
+      return true;
+    }
+  }
+  return false;
 }
 
 export function versionOfOptions(args: readonly Buffer[], isAdd: boolean): number {
   // This runs several times for each XADD, so most of them are not parsed.
-  if (!args.some(mayBeNewerOption)) return 1;
+  if (!mayHaveNewerOption(args)) return 1;
   const isValid = (isNewer: boolean) => !('kind' in parseTrimOptions(args, isAdd, isNewer));
   return versionIf(!isValid(false) && isValid(true), 'redis88Commands');
 }

@@ -12,13 +12,7 @@ import type { Database, RowStatement } from '../../../storage/database.js';
 import type { ExportedValue, ExportSource } from '../../shared/export.js';
 import { unpackTexts } from '../netstrings.js';
 import { headPart } from '../parted-elements.js';
-import {
-  entriesPart,
-  lastFixedPart,
-  readHead,
-  type StreamEnds,
-  type StreamEntry,
-} from '../stream.js';
+import { entriesPart, lastFixedPart, type StreamEnds, type StreamEntry } from '../stream.js';
 import {
   type Consumer,
   consumerOf,
@@ -30,6 +24,7 @@ import {
   type Pending,
   pendingOf,
 } from '../stream-groups.js';
+import { readHead } from '../stream-head.js';
 import { idMin } from '../stream-ids.js';
 import {
   defaultFacts,
