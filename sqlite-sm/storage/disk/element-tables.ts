@@ -23,15 +23,15 @@ import {
 } from '../element-schema.js';
 import { unpackRange } from './cold-range-rows.js';
 import { ColdRangeTable } from './cold-range-table.js';
+import { byteLengthAt, type Change, changesOf, withoutDropped } from './element-changes.js';
 import { addDetail, addTails } from './element-tails.js';
-import { ElementWriter, needsTail, type PackedElement } from './element-writer.js';
+import { ElementWriter, needsTail } from './element-writer.js';
 import {
   coldRangeKind,
   copyElementsKind,
   dropElementsKind,
   putElementKind,
   removeRangeKind,
-  rowByteLength,
 } from './row-codec.js';
 import { unpackElements } from './row-unpacker.js';
 
@@ -241,35 +241,6 @@ export class ElementTables {
 
 type DeadCollection = readonly [collection: number, typeCode: number];
 
-interface Change extends PackedElement {
-  /** As in row-codec.ts. */
-  readonly kind: number;
-  readonly typeCode: number;
-}
-
-function changesOf(slices: readonly Buffer[]): Change[] {
-  const changes: Change[] = [];
-  for (const { buffer: memory, byteOffset, length } of slices) {
-    const fields = new DataView(memory, byteOffset, length);
-    const slice = { memory, byteOffset, fields };
-    for (let offset = 0; offset < length;) {
-      const change = {
-        kind: fields.getUint8(offset),
-        typeCode: fields.getUint8(offset + 1),
-        slice,
-        offset,
-        collection: fields.getFloat64(offset + 24, true),
-        number: fields.getFloat64(offset + 16, true),
-      };
-      // An element that changes again and again is not kept and sorted each time.
-      if (isPutAgain(changes.at(-1), change)) changes.pop();
-      changes.push(change);
-      offset += byteLengthAt(fields, offset);
-    }
-  }
-  return changes;
-}
-
 function bytesOfListChanges({ buffer, byteOffset, length }: Buffer): number {
   const fields = new DataView(buffer, byteOffset, length);
   let bytes = 0;
@@ -285,15 +256,6 @@ function bytesOfListChanges({ buffer, byteOffset, length }: Buffer): number {
   return bytes;
 }
 
-function byteLengthAt(fields: DataView, offset: number): number {
-  return rowByteLength(fields.getUint32(offset + 4, true), fields.getUint32(offset + 8, true));
-}
-
-function isPutAgain(before: Change | undefined, { kind, collection, number }: Change): boolean {
-  if (kind !== putElementKind || before?.kind !== putElementKind) return false;
-  return before.collection === collection && before.number === number;
-}
-
 /** A series is the same change of elements of one collection whose numbers follow each other. */
 function endOfSeries(changes: readonly Change[], start: number): number {
   const { kind, collection, number } = changes[start] as Change;
@@ -304,20 +266,4 @@ function endOfSeries(changes: readonly Change[], start: number): number {
     if (!isNext || next.kind !== kind) break;
   }
   return end;
-}
-
-/**
- * Leaves out the changes of collections that are dropped in the end. So rows that were written
- * earlier are deleted in small steps, and not all at once by a `removeRangeKind`.
- */
-function withoutDropped(changes: readonly Change[]): Change[] {
-  const dropped = new Set<number>();
-  for (const { kind, collection } of changes) {
-    if (kind === dropElementsKind) dropped.add(collection);
-  }
-  // A copy needs what its source had.
-  for (const { kind, number } of changes) if (kind === copyElementsKind) dropped.delete(number);
-  return changes.filter(({ kind, collection }) => {
-    return kind === dropElementsKind || !dropped.has(collection);
-  });
 }
