@@ -33,12 +33,15 @@ const paidLengthMin = 64;
 const nodeBytes = 40;
 const tableBytes = 120;
 
+/**
+ * Short arrays are copied from these, because `fill` is a slow call into V8's runtime. They are
+ * made as the long ones are, since V8 would otherwise convert one kind of array into the other.
+ */
+const blanks: Value[] = new Array(16).fill(undefined);
+const endLinks: number[] = new Array(blanks.length).fill(-1);
 /** All tables without such a part share these, and nothing is ever put into them. */
-const noValues: Value[] = [];
-const noLinks: number[] = [];
-/** Short arrays are copied from these, because `fill` is a slow call into V8's runtime. */
-const blanks: Value[] = Array.from({ length: 16 }, () => undefined);
-const endLinks: number[] = Array.from(blanks, () => -1);
+const noValues = blanks.slice(0, 0);
+const noLinks = endLinks.slice(0, 0);
 
 const doubles = new Float64Array(1);
 const halves = new Uint32Array(doubles.buffer);

@@ -31,6 +31,11 @@ for (const [character, name] of Object.entries({
   symbols[character.charCodeAt(0)] = name;
 }
 const quote = 0x22;
+const backslash = 0x5c;
+const point = 0x2e;
+const exactDigitsMax = 15;
+/** Up to this length, a loop finds the end of a text sooner than a pattern does. */
+const shortTextMax = 24;
 const words: readonly (readonly [string, string, Value])[] = [
   ['true', 'T_BOOLEAN', true],
   ['false', 'T_BOOLEAN', false],
@@ -171,13 +176,42 @@ export class JsonReader {
       return token(symbol, start);
     }
     if (code === quote) return this.#readText(start);
-    if (isDigit(code)) return this.#readNumber(start);
+    if (isDigit(code)) return this.#readShortNumber(start) ?? this.#readNumber(start);
+    return this.#readWord(start);
+  }
+
+  #readWord(start: number): Token {
+    const text = this.#text;
     const word = words.find(([each]) => text.startsWith(each, start));
     if (word !== undefined) {
       this.#at += word[0].length;
       return token(word[1], start, word[2]);
     }
     return this.#readNumber(start);
+  }
+
+  /**
+   * Reads digits with an optional fraction, without patterns. With so few digits, both terms of the
+   * division are exact, so it rounds as `strtod` does. Undefined for all other numbers.
+   */
+  #readShortNumber(start: number): Token | undefined {
+    const text = this.#text;
+    const last = Math.min(text.length - 1, start + exactDigitsMax);
+    let digits = 0;
+    let scale = 0;
+    for (let at = start; at <= last; at++) {
+      const code = text.charCodeAt(at);
+      if (isDigit(code)) {
+        if (at === start + 1 && digits === 0) return undefined;
+        digits = 10 * digits + code - 0x30;
+        scale *= 10;
+      } else if (code === point && scale === 0) scale = 1;
+      else if (isBlank(code) || symbols[code] !== undefined) {
+        this.#at = at;
+        return token('T_NUMBER', start, scale === 0 ? digits : digits / scale);
+      } else break;
+    }
+    return undefined;
   }
 
   #readNumber(start: number): Token {
@@ -196,6 +230,14 @@ export class JsonReader {
 
   #readText(start: number): Token {
     const text = this.#text;
+    const last = Math.min(text.length - 1, start + shortTextMax);
+    for (let at = start + 1; at <= last; at++) {
+      const code = text.charCodeAt(at);
+      if (code === backslash || code === 0) break;
+      if (code !== quote) continue;
+      this.#at = at + 1;
+      return token('T_STRING', start, text.slice(start + 1, at));
+    }
     let value = '';
     this.#at++;
     for (;;) {
