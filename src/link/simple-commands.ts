@@ -31,16 +31,17 @@ export interface SimpleCommand {
 /** Longer records may need a higher apply version, and gain nothing here. */
 const recordBytesMax = 64 * 1024;
 const families = ['string', 'hash', 'list', 'set', 'sorted-set', 'stream'];
+/** Of the commands for any type, these. MOVE also has one key, but needs two databases. */
+const expiryCommands = ['expire', 'expireat', 'persist', 'pexpire', 'pexpireat'];
 
 const simpleCommands = new Set(
   dataCommands
     .filter(({ name }) => !searchCommandNames.has(name))
     .map(({ name }) => findCommand(Buffer.from(name))!)
-    .filter(({ group, module, keySpecs, firstKey, lastKey, awaits }) => {
+    .filter(({ name, group, module, keySpecs, firstKey, lastKey, awaits }) => {
       const hasOneKey = keySpecs.length === 1 && firstKey === 1 && lastKey === 1;
-      return (
-        (families.includes(group) || module !== undefined) && hasOneKey && awaits === undefined
-      );
+      const isOfType = families.includes(group) || module !== undefined;
+      return (isOfType || expiryCommands.includes(name)) && hasOneKey && awaits === undefined;
     }),
 );
 
