@@ -18,6 +18,7 @@ import { arityFits, type CommandTable, commandKeys } from '../keyspace/command-a
 import { readHold, readRelease } from '../keyspace/group-state/two-phase-records.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 import type { Keys } from '../memory/keys.js';
+import { LargeValues } from '../memory/large-values.js';
 import { collectionDefinitionOf } from '../types/registry.js';
 import {
   type Call,
@@ -57,6 +58,8 @@ export class ColdForecast {
 
   /** If this is false, the only writes that `refusalOf` can refuse are `searchCommandNames`. */
   get mayRefuse(): boolean {
+    // Every write asks, and most servers need not look through all databases for it.
+    if (!LargeValues.wasAnyPaged) return false;
     return this.#keyspace().databases.all.some(({ large }) => large.pagedCount > 0);
   }
 

@@ -96,8 +96,12 @@ export function splice(
     removedCount === 1
       ? elementEnd(bytes, at)
       : seekElement(bytes, start, end, count, index + removedCount);
+  const pieces = values.map(packElement);
+  // A push or a pop has nothing on one side, and an empty view costs as much as any other.
+  if (start < at) pieces.unshift(bytes.subarray(start, at));
+  if (behind < end) pieces.push(bytes.subarray(behind, end));
   return {
-    pieces: [bytes.subarray(start, at), ...values.map(packElement), bytes.subarray(behind, end)],
+    pieces,
     count: count + values.length - removedCount,
     leading: index,
     trailing: count - index - removedCount,

@@ -103,7 +103,8 @@ export class Entries {
     if (++use.count === chunkEntries) this.#withSpace.pop();
     if (use.free !== 0) {
       const entry = use.free - 1;
-      use.free = this.block(entry);
+      // Without `| 0`, V8 would store the number of every entry as a double from now on.
+      use.free = this.block(entry) | 0;
       return entry;
     }
     const entry = use.number * chunkEntries + use.unusedAt++;

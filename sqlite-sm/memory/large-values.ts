@@ -83,6 +83,8 @@ export class LargeValues {
   pageableBytes = 0;
   /** @internal */
   coldBytes = 0;
+  /** @internal False as long as `pagedCount` has been 0 in every database of this thread. */
+  static wasAnyPaged = false;
   /** @internal How many of them have `isPaged`. */
   pagedCount = 0;
 
@@ -127,7 +129,10 @@ export class LargeValues {
   #restore(number: number, counted: Counted): void {
     this.#values.set(number, counted);
     this.#add(counted, 1);
-    if (counted.large.isPaged === true) this.pagedCount++;
+    if (counted.large.isPaged === true) {
+      this.pagedCount++;
+      LargeValues.wasAnyPaged = true;
+    }
     if (counted.large.isWatched === true) this.watched.add(number);
   }
 

@@ -310,9 +310,8 @@ export class NameTable {
 
   #clear(slot: number): void {
     const directory = this.#directories.get(slot);
-    for (const segment of new Set(directory ?? [this.#segment(slot)])) {
-      this.#slabs.free(segment);
-    }
+    if (directory === undefined) return this.#slabs.free(this.#segment(slot));
+    for (const segment of new Set(directory)) this.#slabs.free(segment);
     this.#directories.delete(slot);
   }
 }

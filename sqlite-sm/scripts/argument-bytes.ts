@@ -2,15 +2,19 @@
 //
 // Making a buffer takes longer than comparing a short string with one. Scripts repeat the names of
 // commands, keys and fields, and commands never change their arguments, so recent buffers are used
-// again. The strings themselves are not kept, because each may be a view of a long document.
+// again. Only the shortest strings are kept too, because others may be views of a long document.
 
 import { Buffer } from 'node:buffer';
 import { allocateKept } from '../../resp/internal.js';
 
 const keptLengthMax = 48;
+/** V8 makes no views that are so short. */
+const keptTextLengthMax = 12;
 const cellCount = 256;
 /** The latest buffer for each hash. */
 const cells = new Array<Buffer>(cellCount).fill(Buffer.alloc(0));
+/** The string of that buffer, if it is short enough. */
+const texts = new Array<string>(cellCount).fill('');
 
 /** The result must not be written into. */
 export function argumentBytes(text: string): Buffer {
@@ -20,10 +24,12 @@ export function argumentBytes(text: string): Buffer {
     (31 * text.charCodeAt(0) + text.charCodeAt(length >> 1)) * 31 + text.charCodeAt(length - 1);
   const cell = (31 * sample + length) & (cellCount - 1);
   const known = cells[cell] as Buffer;
-  if (isSame(known, text)) return known;
+  const isShort = length <= keptTextLengthMax;
+  if (isShort ? texts[cell] === text : isSame(known, text)) return known;
   const bytes = allocateKept(length);
   for (let at = 0; at < length; at++) bytes[at] = text.charCodeAt(at);
   cells[cell] = bytes;
+  texts[cell] = isShort ? text : '';
   return bytes;
 }
 

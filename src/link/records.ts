@@ -106,8 +106,9 @@ export function slotsOf(record: DecodedCommand | DecodedTransaction): readonly n
     const other = keyInOtherDatabase(command, record.args);
     return other === undefined ? slots : [...slots, slotOf(other.db, other.name)];
   }
-  const watched = record.watched.map(({ db, name }) => slotOf(db, name));
-  return [...watched, ...record.commands.flatMap(slotsOf)];
+  const slots = record.watched.map(({ db, name }) => slotOf(db, name));
+  for (const command of record.commands) for (const slot of slotsOf(command)) slots.push(slot);
+  return slots;
 }
 
 /** The proxy wrote this record itself, so it is valid. */

@@ -425,6 +425,10 @@ export function keysInRange(
   }
   const keys: Buffer[] = [];
   if (range.hasCountedKeys) {
+    const only = range.keySpecs?.length === 1 ? range.keySpecs[0] : undefined;
+    if (only?.isCounted && only.find === undefined && only.keyStep === 1) {
+      return args.slice(only.beginIndex + 1, endOfCountedKeys(only, args));
+    }
     for (const spec of range.keySpecs ?? []) {
       for (const at of keyPlaces(spec, args)) keys.push(args[at] as Buffer);
     }
@@ -445,16 +449,21 @@ export function keyPlaces(spec: KeySpec, args: readonly Buffer[]): readonly numb
   if (spec.find !== undefined) return spec.find(args);
   const places: number[] = [];
   if (spec.isCounted) {
-    const first = spec.beginIndex + 1;
-    const count = Number(parseInteger(args[spec.beginIndex] as Buffer) ?? 0);
-    const end = first + count * spec.keyStep;
-    if (end <= args.length) for (let i = first; i < end; i += spec.keyStep) places.push(i);
+    const end = endOfCountedKeys(spec, args);
+    for (let i = spec.beginIndex + 1; i < end; i += spec.keyStep) places.push(i);
     return places;
   }
   const { beginIndex, lastKey, keyStep } = spec;
   const last = lastKey < 0 ? args.length + lastKey : beginIndex + lastKey;
   for (let i = beginIndex; i <= last; i += keyStep) places.push(i);
   return places;
+}
+
+/** With a wrong count, the keys end where they begin. */
+function endOfCountedKeys({ beginIndex, keyStep }: KeySpec, args: readonly Buffer[]): number {
+  const first = beginIndex + 1;
+  const end = first + Number(parseInteger(args[beginIndex] as Buffer) ?? 0) * keyStep;
+  return end > first && end <= args.length ? end : first;
 }
 
 /**

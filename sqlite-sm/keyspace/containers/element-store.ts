@@ -240,7 +240,8 @@ export class ElementStore {
   #allocate(): number {
     if (this.#free !== 0) {
       const element = this.#free - 1;
-      this.#free = this.blockOf(element);
+      // Without `| 0`, V8 would store the number of every element as a double from now on.
+      this.#free = this.blockOf(element) | 0;
       return element;
     }
     const element = this.#end;

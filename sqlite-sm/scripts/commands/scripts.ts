@@ -35,8 +35,8 @@ export function divideArguments(
 
 function evaluate(isKnown: boolean, isReadonly: boolean): DataCommand['run'] {
   return (keyspace, args) => {
-    const [, script, countText, ...rest] = args as [Buffer, Buffer, Buffer, ...Buffer[]];
-    const divided = divideArguments(countText, rest, errors.notInteger);
+    const script = args[1] as Buffer;
+    const divided = divideArguments(args[2] as Buffer, args.slice(3), errors.notInteger);
     if ('kind' in divided) return divided;
     const { keys, others } = divided;
     const { scriptRunner } = keyspace;
