@@ -5,6 +5,9 @@
 // keys in the same order share one shape, which has everything of their nodes but the values. A
 // shape knows which shape follows if a key is added, and what that addition costs.
 //
+// A key may be added with the value nil, as the unset options of a job are. A later key can take
+// its node, so the shape also says which nodes have a value.
+//
 // An addition is recorded while the table's own algorithm makes it. No result and no price depends
 // on whether it was remembered, so replicas need not remember the same ones.
 
@@ -30,6 +33,7 @@ export interface Nodes {
 
 export interface Addition {
   readonly key: string;
+  readonly isNil: boolean;
   readonly shape: Shape;
   readonly steps: number;
   readonly bytes: number;
@@ -44,11 +48,15 @@ export class Shape implements Nodes {
   readonly links: number[];
   readonly lastFree: number;
   readonly nodeOf: Map<Value, number> | undefined;
+  /** By node. */
+  readonly hasValue: readonly boolean[];
   readonly additions = new Map<string, Addition>();
+  nilAdditions: Map<string, Addition> | undefined;
   /** Usually the next one too. Comparing its key is faster than hashing a new string. */
   lastAddition: Addition | undefined;
 
-  constructor({ keys, links, lastFree, nodeOf }: Nodes) {
+  constructor({ keys, links, lastFree, nodeOf }: Nodes, hasValue: readonly boolean[] = []) {
+    this.hasValue = hasValue;
     this.keys = keys;
     this.links = links;
     this.lastFree = lastFree;
@@ -56,18 +64,17 @@ export class Shape implements Nodes {
   }
 }
 
+type RecordAddition = (shape: Shape, key: string, isNil: boolean) => Addition;
+
 export class Shapes {
   readonly #emptyNodes: (size: number) => Nodes;
-  readonly #record: (shape: Shape, key: string) => Addition;
+  readonly #record: RecordAddition;
   /** By their number of nodes. All other shapes are reached from these. */
   #empty: (Shape | undefined)[] = [];
   #additionCount = 0;
   #missCount = 0;
 
-  constructor(
-    emptyNodes: (size: number) => Nodes,
-    record: (shape: Shape, key: string) => Addition,
-  ) {
+  constructor(emptyNodes: (size: number) => Nodes, record: RecordAddition) {
     this.#emptyNodes = emptyNodes;
     this.#record = record;
   }
@@ -79,15 +86,16 @@ export class Shapes {
   }
 
   /** For a key that the shape lacks. Undefined if the cache is full. */
-  addition(shape: Shape, key: string): Addition | undefined {
+  addition(shape: Shape, key: string, isNil: boolean): Addition | undefined {
     const { lastAddition } = shape;
-    if (lastAddition !== undefined && lastAddition.key === key) return lastAddition;
-    const addition = shape.additions.get(key) ?? this.#remember(shape, key);
+    if (lastAddition?.isNil === isNil && lastAddition.key === key) return lastAddition;
+    const known = isNil ? shape.nilAdditions : shape.additions;
+    const addition = known?.get(key) ?? this.#remember(shape, key, isNil);
     if (addition !== undefined) shape.lastAddition = addition;
     return addition;
   }
 
-  #remember(shape: Shape, key: string): Addition | undefined {
+  #remember(shape: Shape, key: string, isNil: boolean): Addition | undefined {
     if (this.#additionCount === additionsMax) {
       this.#missCount++;
       if (this.#missCount === missesUntilReset) this.reset();
@@ -95,8 +103,9 @@ export class Shapes {
     }
     this.#additionCount++;
     // The key may be a view of a long document, which the cache would keep without a copy.
-    const addition = this.#record(shape, [...key].join(''));
-    shape.additions.set(addition.key, addition);
+    const addition = this.#record(shape, [...key].join(''), isNil);
+    if (isNil) shape.nilAdditions ??= new Map();
+    (isNil ? shape.nilAdditions! : shape.additions).set(addition.key, addition);
     return addition;
   }
 

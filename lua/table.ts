@@ -56,7 +56,9 @@ interface NodeMap extends Map<Value, number> {
 
 export class LuaTable extends LuaObject {
   /** @internal */
-  static readonly shapes = new Shapes(freeNodes, (shape, key) => LuaTable.#record(shape, key));
+  static readonly shapes = new Shapes(freeNodes, (shape, key, isNil) =>
+    LuaTable.#record(shape, key, isNil),
+  );
 
   readonly typeName = 'table';
   metatable: LuaTable | undefined;
@@ -73,7 +75,7 @@ export class LuaTable extends LuaObject {
   #lastFree = 0;
   /** By `#mapKey`. */
   #nodeOf: NodeMap | undefined;
-  /** If set, it owns the keys, the links and the map, and no key has the value nil. */
+  /** If set, it owns the keys, the links and the map, and knows which values are nil. */
   #shape: Shape | undefined;
 
   constructor(heap: Heap, arraySize = 0, nodeCount = 0) {
@@ -116,8 +118,8 @@ export class LuaTable extends LuaObject {
     }
     const node = this.#find(key);
     if (node >= 0) {
-      // The next new key may take this node, which the shape would not know.
-      if (value === undefined) this.#leaveShape();
+      // Whether the next new key may take this node is a part of the shape.
+      if ((value === undefined) !== (this.#values[node] === undefined)) this.#leaveShape();
       this.#values[node] = value;
       return;
     }
@@ -366,8 +368,8 @@ export class LuaTable extends LuaObject {
     const shape = this.#shape;
     // The array would take part in a rehash, and a long key has a price for each search.
     if (shape === undefined || this.#array.length > 0 || key.length >= paidLengthMin) return false;
-    if (value === undefined || shape.nodeOf?.size === shapedNodesMax) return false;
-    const addition = shapes.addition(shape, key);
+    if (shape.nodeOf?.size === shapedNodesMax) return false;
+    const addition = shapes.addition(shape, key, value === undefined);
     if (addition === undefined) return false;
     if (!this.#heap.takeAtOnce(addition.steps, addition.bytes)) return false;
     const { sources } = addition;
@@ -384,27 +386,30 @@ export class LuaTable extends LuaObject {
   }
 
   /** Inserts the key into a table whose values are the numbers of their nodes. */
-  static #record(shape: Shape, key: string): Addition {
+  static #record(shape: Shape, key: string, isNil: boolean): Addition {
     const heap = new Heap({ steps: 2 ** 20, bytes: 2 ** 20 });
     const table = new LuaTable(heap);
     table.#takeShape(shape);
-    table.#values = shape.keys.map((each, node) => (each === undefined ? undefined : node));
+    table.#values = shape.keys.map((_, node) => (shape.hasValue[node] ? node : undefined));
     const [stepsBefore, bytesBefore] = [heap.stepsUsed, heap.allocatedBytes];
-    table.#insert(key, key);
+    table.#insert(key, isNil ? undefined : key);
     const sources = table.#values.map((source) => (typeof source === 'number' ? source : -1));
     const isSameSize = sources.length === shape.keys.length;
     const isInPlace = isSameSize && sources.every((source, node) => source < 0 || source === node);
+    const nodes = {
+      keys: table.#keys,
+      links: table.#next,
+      lastFree: table.#lastFree,
+      nodeOf: table.#nodeOf,
+    };
+    const hasValue = table.#values.map((value) => value !== undefined);
     return {
       key,
-      shape: new Shape({
-        keys: table.#keys,
-        links: table.#next,
-        lastFree: table.#lastFree,
-        nodeOf: table.#nodeOf,
-      }),
+      isNil,
+      shape: new Shape(nodes, hasValue),
       steps: heap.stepsUsed - stepsBefore,
       bytes: heap.allocatedBytes - bytesBefore,
-      node: table.#values.indexOf(key),
+      node: table.#keys.indexOf(key),
       sources: isInPlace ? undefined : sources,
     };
   }

@@ -14,6 +14,8 @@ import { checkResultCount } from './strings.js';
 /** Deeper tables become nil. */
 const packedDepthMax = 16;
 const unpackedDepthMax = 500;
+/** A longer slice would be a view, and keep the whole input in memory without being counted. */
+const slicedLengthMax = 12;
 
 // ------------------------------------------------------------------------------ packing
 
@@ -118,6 +120,7 @@ function isArray(heap: Heap, table: LuaTable): boolean {
 
 class Reader {
   readonly #heap: Heap;
+  readonly #text: string;
   readonly #bytes: Buffer;
   at: number;
   #depth = 0;
@@ -125,6 +128,7 @@ class Reader {
   constructor(heap: Heap, text: string, start: number) {
     heap.allocate(text.length);
     this.#heap = heap;
+    this.#text = text;
     this.#bytes = Buffer.from(text, 'latin1');
     this.at = start;
   }
@@ -199,6 +203,7 @@ class Reader {
   #readText(length: number): string {
     const start = this.#take(length);
     this.#heap.allocate(24 + length);
+    if (length <= slicedLengthMax) return this.#text.slice(start, start + length);
     return this.#bytes.toString('latin1', start, start + length);
   }
 

@@ -29,6 +29,7 @@ function trace(seed: number, limits: typeof ample): unknown[] {
       else if (kind === 1) table.set(names[random.below(counts[which]! + 1) % 24], undefined);
       else if (kind === 2) table.setList(1, [step]);
       else if (kind < 8) table.set(random.pick(names), step);
+      else if (kind < 8 + 8 * (seed % 4)) table.set(names[counts[which]!++ % 24], undefined);
       else table.set(names[counts[which]!++ % 24], step);
       for (const each of tables) {
         for (let at = each.after(-1); at >= 0; at = each.after(at)) {
