@@ -1,7 +1,7 @@
 // What the rest of Holt imports. The package does not export this file, so names may come and go.
 // Those of index.ts are public as `holt/resp`, and must keep working.
 
-export { BulkWriter, isBulks, putDigits, withoutBulks } from './bulks.js';
+export { BulkWriter, eachBulk, isBulks, putDigits, withoutBulks } from './bulks.js';
 export { commandName } from './command-name.js';
 export { constantMapReply } from './constant-maps.js';
 export { doubleText, longDoubleText } from './double-text.js';

@@ -4,8 +4,10 @@
 import { Buffer } from 'node:buffer';
 import { BudgetError, type Heap, LuaTable, type Value } from '../../lua/index.js';
 import {
+  type BulksReply,
   double,
   doubleText,
+  eachBulk,
   errorReply,
   longDoubleText,
   mapReply,
@@ -23,6 +25,7 @@ import {
 } from '../../resp/internal.js';
 import { toBuffer } from '../base/bytes.js';
 import { luaPrices } from '../base/prices/scripts.js';
+import { luaText } from './short-texts.js';
 
 const valueBytes = 16;
 /** The memory of each text in a script's reply, besides its bytes. */
@@ -55,7 +58,7 @@ function isList(reply: readonly Reply[] | TaggedReply): reply is readonly Reply[
 
 function bytesToText(heap: Heap, bytes: Uint8Array): string {
   heap.allocate(24 + bytes.length);
-  return (bytes instanceof Buffer ? bytes : toBuffer(bytes)).toString('latin1');
+  return luaText(bytes instanceof Buffer ? bytes : toBuffer(bytes));
 }
 
 function listToTable(heap: Heap, replies: readonly Reply[], protocol: ProtocolVersion): LuaTable {
@@ -119,9 +122,22 @@ function taggedToValue(heap: Heap, reply: TaggedReply, protocol: ProtocolVersion
       return listToTable(heap, reply.items, protocol);
     case 'several':
       return listToTable(heap, reply.replies, protocol);
-    case 'bulks':
-      return plainToValue(heap, withoutBulks(reply), protocol);
+    case 'bulks': {
+      const isFlat = reply.as === 'array' || (isResp2 && reply.as !== 'pairs');
+      return isFlat ? bulksToTable(heap, reply) : plainToValue(heap, withoutBulks(reply), protocol);
+    }
   }
+}
+
+/** Costs what `listToTable` does, and needs no buffer for each element. */
+function bulksToTable(heap: Heap, reply: BulksReply): LuaTable {
+  const texts: string[] = [];
+  eachBulk(reply, (bytes, start, end) => {
+    heap.spend(luaPrices.convertedValue);
+    heap.allocate(24 + end - start);
+    texts.push(luaText(bytes, start, end));
+  });
+  return LuaTable.of(heap, texts);
 }
 
 export function tableWith(heap: Heap, name: string, value: Value): LuaTable {

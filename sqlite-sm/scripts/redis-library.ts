@@ -28,7 +28,7 @@ import {
   releasedVersion,
   version74,
 } from '../script-compiler/redis-log.js';
-import { argumentBytes } from './argument-bytes.js';
+import { argumentBytes } from '../script-compiler/short-texts.js';
 import type { ScriptCalls } from './script-calls.js';
 
 type Arguments = readonly Value[];

@@ -39,6 +39,7 @@ import {
   chargeTokens,
   ScriptBudget,
 } from '../script-compiler/script-budget.js';
+import { luaText } from '../script-compiler/short-texts.js';
 import { globals74, globalsWithoutOs, presentGlobals, releasedGlobals } from './redis-library.js';
 import {
   beyondMaxmemory,
@@ -144,7 +145,7 @@ export class ScriptRunner {
     args: readonly Buffer[],
     isReadonly: boolean,
   ): Reply {
-    const digest = sha1.toString('latin1').toLowerCase();
+    const digest = luaText(sha1).toLowerCase();
     const ofReads = isReadonly ? this.#ofReads.get(digest) : undefined;
     const source = keyspace.scripts.find(digest)?.source ?? ofReads;
     if (source === undefined) return noScript;
@@ -368,7 +369,7 @@ function sharedRandom(keyspace: Keyspace): () => number {
 function listOf(heap: Heap, values: readonly Buffer[]): LuaTable {
   const texts = values.map((value) => {
     heap.allocate(24 + value.length);
-    return value.toString('latin1');
+    return luaText(value);
   });
   return LuaTable.of(heap, texts);
 }
