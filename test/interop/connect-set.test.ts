@@ -226,11 +226,21 @@ describe('The connect set', () => {
         connection.close();
         return true;
       });
+      // On a busy machine any command may be slow, and the slow logs would differ.
+      for (const port of [leader.clientPort, redisPort]) await resetSlowLog(port, -1);
     });
-    after(() => {
+    after(async () => {
       redis.kill();
       fs.rmSync(redisDirectory, { recursive: true });
+      await resetSlowLog(leader.clientPort, 10_000);
     });
+
+    async function resetSlowLog(port: number, slowerThan: number): Promise<void> {
+      const connection = await RespConnection.open(port);
+      await connection.call('CONFIG', 'SET', 'slowlog-log-slower-than', slowerThan);
+      await connection.call('SLOWLOG', 'RESET');
+      connection.close();
+    }
 
     it('has its ACL categories, and those of the modules that this Redis lacks', async () => {
       const [ours, theirs] = [await connect(), await RespConnection.open(redisPort)];
