@@ -1,8 +1,7 @@
 // Turns private getters into private methods, in the bundles of the server.
 //
-// V8 looks up a private getter by a call into its runtime, even in optimized code, and never
-// inlines it. A private method costs nothing. Every command on a collection uses several such
-// getters.
+// V8 looks up a private getter by a call into its runtime, even in optimized code. It needs no such
+// call for a private method. Every command on a collection uses several private getters.
 
 import assert from 'node:assert/strict';
 

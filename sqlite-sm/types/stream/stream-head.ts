@@ -1,8 +1,8 @@
 // What a stream knows of itself, as the value of its element `H`.
 //
 // The value is text with these words: the length, the last id, the number of entries ever added,
-// the highest id that XDEL has deleted, the last number that was given to a part, and
-// `firstNodeGaps` unless it is 0.
+// the highest id that XDEL has deleted, and the highest number of a part (stream.ts). If entries
+// were removed from what would be the first node in Redis, their number is a sixth word.
 
 import type { Buffer } from 'node:buffer';
 import type { Integer } from '../../base/integers.js';

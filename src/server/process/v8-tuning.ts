@@ -19,8 +19,8 @@ const heapGrowthPercent = 400;
 /**
  * For how many full collections V8 keeps the hidden class of objects of which none is alive. Most
  * objects of a command exist only while it runs, and collections end between two commands. By
- * default V8 would drop these classes at every third collection, and with them the optimized code
- * of all commands, which it would then compile again.
+ * default V8 would drop these classes after a few collections, and with them the optimized code
+ * that uses them, which it would then compile again.
  */
 const keptClassCollections = 1_000_000_000;
 
