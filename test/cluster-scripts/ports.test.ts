@@ -31,6 +31,14 @@ describe('ports', () => {
     assert(chosen > port!, `${chosen}`);
   });
 
+  it('of servers under test are not given out again while nothing listens on them', async () => {
+    // Were they chosen independently, two of these would overlap in nearly every run.
+    const bases = [];
+    for (let at = 0; at < 50; at++) bases.push(...(await freeBasePorts(1)));
+    const ports = bases.flatMap((base) => [base, base + 1, base + 2, base + 3]);
+    assert.equal(new Set(ports).size, ports.length);
+  });
+
   it('names a port in use and, where /proc tells, the process that holds it', async () => {
     const holder = net.createServer();
     holder.listen(0, '127.0.0.1');

@@ -36,6 +36,13 @@ const badPorts = new Set([
 ]);
 
 /**
+ * The ports that were given out last, oldest first. The ports of a stopped server look free, but
+ * its test may start it again. Older ones are forgotten, so that the range never runs out.
+ */
+const recentPorts: number[] = [];
+const recentPortsMax = Math.floor((basePortMax - basePortMin) / 8);
+
+/**
  * `count` base ports that were free a moment ago, as were those of `replicas` behind each. `taken`:
  * the base ports of servers that may get as many replicas.
  */
@@ -53,9 +60,14 @@ export async function freeBasePorts(
     };
     if (badPorts.has(base) || [...taken, ...found].some(overlaps)) continue;
     const clientPorts = Array.from({ length: replicas + 1 }, (_, at) => base + at);
+    const claimed = [...clientPorts, base + dashboardOffset];
+    if (claimed.some((port) => recentPorts.includes(port))) continue;
     const ports = clientPorts.flatMap((port) => [port, port + busPortOffset]);
     const isFree = await Promise.all(ports.map(isPortFree));
-    if (isFree.every(Boolean)) found.push(base);
+    if (!isFree.every(Boolean)) continue;
+    found.push(base);
+    recentPorts.push(...claimed);
+    recentPorts.splice(0, recentPorts.length - recentPortsMax);
   }
   return found;
 }
