@@ -96,8 +96,11 @@ export class KeyIndex {
   /** The memory of the keys of some slots, if all keys of the group are of about the same size. */
   estimateBytes(slots: readonly SlotRange[]): number {
     let inSlots = 0;
-    for (const [first, last] of slots) {
-      for (let slot = first; slot <= last; slot += 1) inSlots += this.countInSlot(slot);
+    for (const keys of this.#state.keyspace.databases.all) {
+      if (keys.orders.count === 0) continue;
+      for (const [first, last] of slots) {
+        for (let slot = first; slot <= last; slot += 1) inSlots += keys.countInSlot(slot);
+      }
     }
     const { dataBytes } = this.#state.valueMemory;
     return inSlots === 0 ? 0 : Math.round((dataBytes * inSlots) / this.totalKeyCount);

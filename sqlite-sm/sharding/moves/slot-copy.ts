@@ -56,7 +56,7 @@ interface LongKey extends NamedKey {
  * while the other clients of their threads wait. For short values that time depends on their
  * number.
  */
-const itemsMax = 1024;
+const itemsMax = 256;
 /** Longer strings are cut. Groups with a member of release 0.1.0 take all others. */
 const wholeBytesMax = 64 * 1024 * 1024;
 

@@ -12,6 +12,7 @@ import {
   countSlots,
   type FeedStatistics,
   noScripts,
+  rangesOf,
   type ScriptCounts,
   type SearchStatistics,
   type SlotRange,
@@ -190,7 +191,7 @@ export class GroupKeyspaces {
 }
 
 function countOf(slots: readonly SlotRange[]): number {
-  return slotsIn(slots).reduce((sum, isIn) => sum + isIn, 0);
+  return countSlots(rangesOf(slotsIn(slots)));
 }
 
 const noKeys: KeyCounts = { keys: 0, expires: 0, averageTtlMs: 0 };

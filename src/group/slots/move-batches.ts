@@ -7,6 +7,9 @@ import { type Procedure, wait } from '../procedure.js';
 /** The pause after a failure that will probably pass soon. */
 export const retryMs = 100;
 
+/** A full batch weighs 1. Weights are multiples of this, so their sum has no rounding errors. */
+export const weightUnit = 1 / 16;
+
 /** The move cannot go on. It is aborted, and may be tried again after a pause. */
 export class MoveFailed extends Error {
   readonly pauseMs: number;
@@ -37,12 +40,9 @@ export class Batches {
     return this.#underWay === 0 && this.#problem === undefined;
   }
 
-  /**
-   * Goes on when the unanswered batches weigh less than `window`. A full batch weighs 1. Weights
-   * are whole quarters, so that their sum has no rounding errors.
-   */
+  /** Goes on when the unanswered batches weigh less than `window`. */
   *send(keys: Buffer, weight: number, window: number): Procedure {
-    assert(weight > 0 && Number.isInteger(4 * weight), 'a batch weighs some quarters');
+    assert(weight > 0 && Number.isInteger(weight / weightUnit), 'a batch weighs whole units');
     this.count += 1;
     this.byteLength += keys.length;
     this.#underWay += weight;

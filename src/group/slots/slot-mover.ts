@@ -28,7 +28,7 @@ import { unknownElsewhereReply } from '../../link/index.js';
 import type { SlotTask } from '../../metadata/index.js';
 import { type Procedure, runProcedure, wait } from '../procedure.js';
 import { InternalCommand, type ProposalLog, propose } from '../proposals.js';
-import { Batches, MoveFailed, retryMs } from './move-batches.js';
+import { Batches, MoveFailed, retryMs, weightUnit } from './move-batches.js';
 import { MovePace, type MovePaceOptions } from './move-pace.js';
 import type { SlotGate } from './slot-gate.js';
 
@@ -602,8 +602,7 @@ export class SlotMover {
  */
 function weightOf(copy: SlotCopy, keys: Buffer, bytesMax: number): number {
   if (!copy.isCutByCount) return 1;
-  const quarters = Math.ceil((4 * keys.length) / bytesMax);
-  return Math.min(quarters, 4) / 4;
+  return Math.min(Math.ceil(keys.length / bytesMax / weightUnit) * weightUnit, 1);
 }
 
 function notTaken(reply: Reply): MoveFailed {

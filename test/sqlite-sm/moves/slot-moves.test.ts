@@ -174,7 +174,7 @@ describe('A group that gets slots', () => {
       harness().run(...slotMoveArgs.takeKeys(number, counts.length, keys));
     }
     source.machine.close();
-    assert.deepEqual(counts, [...Array(19).fill(1024), 544]);
+    assert.deepEqual(counts, [...Array(78).fill(256), 32]);
     assert.equal(harness().run(...slotMoveArgs.finish(number, counts.length, 0, 0)), 1);
     assert.equal(harness().run('DBSIZE'), 10_001);
     assert.deepEqual(harness().run('LRANGE', 'list', '0', '-1'), names);

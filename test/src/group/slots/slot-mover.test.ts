@@ -341,14 +341,14 @@ describe('The mover of slots', () => {
     source.harness.run('MSET', ...names.flatMap((name) => [name, 'x']));
     let [sentCount, mostUnanswered] = [0, 0];
     world.isLost = (args) => {
-      if (args.every(({ length }) => length < 10_000)) return false;
+      if (args.every(({ length }) => length < 2500)) return false;
       sentCount += 1;
       const takenCount = target.harness.machine.incomingMoves[0]?.batches ?? 0;
       mostUnanswered = Math.max(mostUnanswered, sentCount - takenCount);
       return false;
     };
     await moveAll();
-    assert.equal(mostUnanswered, 8);
+    assert.equal(mostUnanswered, 32);
     assert.equal(target.harness.run('DBSIZE'), 9000);
   });
 
