@@ -42,6 +42,27 @@ describe('A two-phase commit [slow]', () => {
     for (const read of reads) assert.equal(groups.replyTo(read), '1');
   });
 
+  for (const change of ['FT.CREATE books SCHEMA title TAG', 'HOLT FEED CREATE changes']) {
+    scenario(`of ${change} holds back writes, but no simple reads`, (groups) => {
+      assert.equal(groups.replyTo(groups.client().ask('INCR', b)), 1);
+      const releases = groups.holdBack('release', 2);
+      groups.client().tell(...change.split(' '));
+      groups.until('a lock', () => locksOf(groups.leaderOf(2)) > 0);
+      const follower = groups.client(groups.followersOf(2)[0], 'replica');
+      follower.tell('READONLY');
+      for (const client of [follower, groups.client()]) {
+        assert.equal(groups.replyTo(client.ask('GET', b)), '1');
+      }
+      const script = groups.client().tell('EVAL_RO', "return redis.call('get', KEYS[1])", '1', b);
+      const write = groups.client().ask('INCR', '{a}other');
+      groups.world.run(200);
+      assert.equal(locksOf(groups.leaderOf(2)), 1);
+      assert.deepEqual([script.reply, write.reply], [undefined, undefined]);
+      releases.deliver();
+      assert.deepEqual([groups.replyTo(script), groups.replyTo(write)], ['1', 1]);
+    });
+  }
+
   scenario('overlaps the commits of the one before, unless it needs their slots', (groups) => {
     const client = groups.client();
     const commits = groups.holdBack('release', 2);

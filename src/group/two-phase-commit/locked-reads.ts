@@ -1,15 +1,26 @@
 // Confirmed reads of locked slots, at the leader and at followers. They wait for the commit or
 // abort: the batch's clients may already have replies to writes that are not applied here yet.
+//
+// Creating a search index or a change feed locks all slots, but changes no key. Simple commands
+// such as GET cannot see that change, so they do not wait for it.
 
 import type { Timers } from '../../../raft/internal.js';
 import type { Reply } from '../../../resp/internal.js';
-import { findCommand, type TwoPhaseWork } from '../../../sqlite-sm/internal.js';
+import {
+  changesOnlyCatalog,
+  findCommand,
+  type SlotLock,
+  type TwoPhaseWork,
+} from '../../../sqlite-sm/internal.js';
 import {
   isOfKeyspace,
+  isSimple,
   type PendingRead,
   slotsLockedReply,
   TransactionRead,
 } from '../../link/index.js';
+import { readTransaction } from '../../transactions/index.js';
+import { isChangeOfFeeds } from './reported-keys.js';
 
 export interface LockedReadsOptions {
   readonly twoPhase: Pick<TwoPhaseWork, 'locks' | 'isHeld'>;
@@ -43,6 +54,7 @@ export class LockedReads {
     const slots = pending.neededSlots;
     const isLocked = slots.some((slot) => twoPhase.isHeld(slot)) || looksAtAllKeys(pending, slots);
     if (!isLocked) return false;
+    if (isSimpleRead(pending) && twoPhase.locks.every(changesOnlyDefinitions)) return false;
     if (!this.#untilMs.has(pending)) {
       const factor = pending.connection.asksAgain === true ? proxyTimeoutFactor : 1;
       this.#untilMs.set(pending, monotonicMs() + factor * settings.electionHoldMs);
@@ -83,4 +95,22 @@ function looksAtAllKeys(pending: PendingRead, slots: readonly number[]): boolean
   const command = findCommand(name);
   // An internal read, such as that of the feeds' backlog, must also see every acknowledged write.
   return command === undefined || isOfKeyspace(command);
+}
+
+function isSimpleRead({ args: [name] }: PendingRead): boolean {
+  const command = name && findCommand(name);
+  return command !== undefined && isSimple(command);
+}
+
+/** Many reads may ask about one lock, and its parts may be long. */
+const knownLocks = new WeakMap<SlotLock, boolean>();
+
+function changesOnlyDefinitions(lock: SlotLock): boolean {
+  return knownLocks.getOrInsertComputed(lock, ({ parts }) =>
+    parts.every((part) =>
+      readTransaction(part).commands.every(
+        ({ args }) => isChangeOfFeeds(args) || changesOnlyCatalog(args),
+      ),
+    ),
+  );
 }

@@ -10,7 +10,11 @@ const changeName = Buffer.from('holt|change-feeds');
 
 /** Such a request has a batch of its own, so the others know which feeds there may be. */
 export function changesFeeds({ transaction }: CoordinatorRequest): boolean {
-  return transaction.commands[0]?.args[0]?.equals(changeName) === true;
+  return isChangeOfFeeds(transaction.commands[0]?.args ?? []);
+}
+
+export function isChangeOfFeeds([name]: readonly Buffer[]): boolean {
+  return name?.equals(changeName) === true;
 }
 
 export class ReportedKeys {

@@ -3,7 +3,7 @@
 // would change what the dry run has seen.
 
 import assert from 'node:assert/strict';
-import type { SlotLock, TwoPhaseWork } from '../../../sqlite-sm/internal.js';
+import { type SlotLock, slotCount, type TwoPhaseWork } from '../../../sqlite-sm/internal.js';
 import type { LockedSlots } from '../../cluster/index.js';
 
 /** A batch takes a few Raft commits. One that takes this long is waiting for an election. */
@@ -12,8 +12,9 @@ export const longMs = 300;
 export class SlotLocks implements LockedSlots {
   readonly #twoPhase: Pick<TwoPhaseWork, 'locks' | 'isHeld'>;
   readonly #monotonicMs: () => number;
-  /** Slots of prepare entries that are not applied yet. */
-  readonly #reserved = new Set<number>();
+  /** 1 for the slots of prepare entries that are not applied yet. One entry may have all slots. */
+  readonly #isReserved = new Uint8Array(slotCount);
+  #reservedCount = 0;
   /** When each lock was first seen here, by its number. */
   #sinceMs = new Map<number, number>();
   #seen: readonly SlotLock[] = [];
@@ -27,11 +28,11 @@ export class SlotLocks implements LockedSlots {
   }
 
   get isAny(): boolean {
-    return this.#reserved.size > 0 || this.#twoPhase.locks.length > 0;
+    return this.#reservedCount > 0 || this.#twoPhase.locks.length > 0;
   }
 
   has(slot: number): boolean {
-    return this.#reserved.has(slot) || this.#twoPhase.isHeld(slot);
+    return this.#isReserved[slot] === 1 || this.#twoPhase.isHeld(slot);
   }
 
   get isLong(): boolean {
@@ -49,13 +50,16 @@ export class SlotLocks implements LockedSlots {
   reserve(slots: readonly number[]): void {
     for (const slot of slots) {
       assert(!this.has(slot), 'a slot is locked by at most one batch');
-      this.#reserved.add(slot);
+      this.#isReserved[slot] = 1;
     }
+    this.#reservedCount += slots.length;
   }
 
   /** The entry is applied, or never will be here. */
   unreserve(slots: readonly number[]): void {
-    for (const slot of slots) this.#reserved.delete(slot);
+    for (const slot of slots) this.#isReserved[slot] = 0;
+    this.#reservedCount -= slots.length;
+    assert(this.#reservedCount >= 0, 'slots are unreserved only once');
   }
 
   /** Called after entries were applied. Returns whether a lock was released. */
