@@ -48,9 +48,12 @@ const wordsOf = (...words: (string | number)[]) => words.map((word) => Buffer.fr
 
 export const feedArgs = {
   change: (change: FeedChange) => wordsOf('holt|change-feeds', JSON.stringify(change)),
-  /** Some items of the outbox from this number on. The command runs in the feed's database. */
-  deliver({ definition, progress, outbox }: Feed, first: number): Buffer[] {
-    const last = Math.min(outbox.last, first + batchItemsMax - 1);
+  /**
+   * Some items of the outbox from this number on, and at most `countMax`. The command runs in the
+   * feed's database.
+   */
+  deliver({ definition, progress, outbox }: Feed, first: number, countMax = Infinity): Buffer[] {
+    const last = Math.min(outbox.last, first + Math.min(countMax, batchItemsMax) - 1);
     let items = '';
     for (let number = first; number <= last && items.length < batchBytesMax; number++) {
       const item = outbox.at(number);

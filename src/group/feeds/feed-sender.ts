@@ -39,6 +39,12 @@ const retryMs = 20;
 const stuckRetryMs = 500;
 /** The speed of delivery is averaged over about this time. */
 const speedWindowMs = 500;
+/**
+ * The first delivery of a leader has at most so many items, and each later one so many more. The
+ * stream's server may not have compiled the code for streams yet. It then takes many times as long
+ * for an item, and its clients wait behind each delivery.
+ */
+const firstItemsMax = 8;
 
 const unanswered = 'The group of the stream does not answer';
 const waitsForGroup = 'Slots have moved here from a group that has not delivered its events yet';
@@ -48,6 +54,7 @@ export class FeedSender {
   readonly #options: SenderOptions;
   /** The stream has the items up to this number. */
   #delivered: number;
+  #itemsMax = firstItemsMax;
   #isSending = false;
   #isAcknowledging = false;
   /**
@@ -107,7 +114,7 @@ export class FeedSender {
     this.#waitingSinceMs ??= nowMs;
     if (nowMs < this.#sendAtMs) return;
     this.#isSending = true;
-    const args = feedArgs.deliver(this.#feed, this.#delivered + 1);
+    const args = feedArgs.deliver(this.#feed, this.#delivered + 1, this.#itemsMax);
     this.#options.send(this.#feed, args, (reply) => {
       this.#isSending = false;
       this.#onReply(reply, this.#options.monotonicMs());
@@ -121,6 +128,7 @@ export class FeedSender {
       const delivered = Math.min(reply, this.#feed.outbox.last);
       this.#recentCount = this.#recentAt(nowMs) + delivered - this.#delivered;
       this.#countedMs = nowMs;
+      this.#itemsMax += firstItemsMax;
       this.#delivered = delivered;
       this.#waitingSinceMs = undefined;
       this.#failure = '';
