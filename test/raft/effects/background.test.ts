@@ -15,8 +15,19 @@ function thread() {
     () => nowMs,
   );
   let ran: string[] = [];
+  /** Returns the tasks that have had a slice. */
+  const turn = (clientsMs = 0) => {
+    nowMs += clientsMs;
+    const callbacks = atTurnEnd;
+    atTurnEnd = [];
+    ran = [];
+    for (const callback of callbacks) callback();
+    return ran.join('');
+  };
   return {
     scheduler,
+    turn,
+    turns: (length: number, clientsMs = 0) => Array.from({ length }, () => turn(clientsMs)),
     fireTimers() {
       for (const callback of timers) callback();
     },
@@ -29,42 +40,42 @@ function thread() {
       };
       scheduler.atTurnEnd(slice);
     },
-    /** Returns the tasks that have had a slice. */
-    turn(clientsMs = 0) {
-      nowMs += clientsMs;
-      const callbacks = atTurnEnd;
-      atTurnEnd = [];
-      ran = [];
-      for (const callback of callbacks) callback();
-      return ran.join('');
-    },
   };
 }
 
 describe('BackgroundScheduler', () => {
-  it('bounds the sum of all slices of a turn, and lets the tasks take turns', () => {
-    const { startTask, turn } = thread();
+  it('bounds the sum of all slices of a run, and lets the tasks take turns', () => {
+    const { startTask, turns } = thread();
     for (const name of 'abcde') startTask(name, 2);
-    assert.deepEqual([turn(), turn(), turn(), turn()], ['ab', 'cd', 'ea', 'bc']);
+    assert.deepEqual(turns(10), ['ab', '', '', 'cd', '', '', 'ea', '', '', 'bc']);
   });
 
-  it('gives a task one slice in a turn, even if time is left', () => {
-    const { startTask, turn } = thread();
+  it('gives a task one slice for each turn, even if time is left', () => {
+    const { startTask, turns } = thread();
     startTask('a', 1);
-    assert.deepEqual([turn(), turn()], ['a', 'a']);
+    assert.deepEqual(turns(7), ['a', '', '', 'aaa', '', '', 'aaa']);
+  });
+
+  it('runs in every turn while its slices take hardly any time', () => {
+    const { startTask, turns } = thread();
+    startTask('a', 0.1);
+    assert.deepEqual(turns(3), ['a', 'a', 'a']);
   });
 
   it('runs a slice that is longer than the allowance, and nothing after it', () => {
-    const { startTask, turn } = thread();
+    const { startTask, turns } = thread();
     startTask('a', 20);
     startTask('b', 20);
-    assert.deepEqual([turn(), turn(), turn()], ['a', 'b', 'a']);
+    assert.deepEqual(turns(7), ['a', '', '', 'b', '', '', 'a']);
   });
 
   it('gives the tasks as much time as the clients of a saturated thread take', () => {
-    const { startTask, turn } = thread();
+    const { startTask, turn, turns } = thread();
     for (const name of 'abcdefgh') startTask(name, 2);
-    assert.deepEqual([turn(10), turn(0), turn(100)], ['abcde', 'fg', 'habcdefg']);
+    assert.equal(turn(10), 'abcde');
+    assert.deepEqual(turns(3, 0), ['', '', 'fg']);
+    assert.deepEqual(turns(3, 6), ['', '', 'habcdefgh']);
+    assert.deepEqual(turns(3, 100), ['', '', 'abcdefgh'.repeat(3)]);
   });
 
   it('does not call a timer that is cancelled while it waits in the queue', () => {
