@@ -9,7 +9,7 @@ export { environmentFunctions } from './libraries/environments.js';
 export { jsonLibraryWithArrays } from './libraries/json.js';
 export { makeLibrary } from './libraries/library.js';
 export { stringMetatable } from './libraries/strings.js';
-export { liveBytes } from './live-bytes.js';
+export { measureOf } from './live-bytes.js';
 export { Closure, Machine, type NativeBody, type Prototype } from './machine.js';
 export { exactNumberText, stepsOfText } from './numbers.js';
 export { toText } from './operations.js';

@@ -23,8 +23,13 @@ const sharedLengthMin = 64;
 /** The length of each sample, taken at the beginning, in the middle and at the end. */
 const sampleBytes = 16;
 
-export function liveBytes(machine: Machine): number {
-  return new Walk(machine.heap).measure(machine);
+/**
+ * Makes the function for `Heap.measure`. Written directly in an assignment to a property, V8 would
+ * create it in the old generation, where it keeps all values of a finished run alive until the next
+ * full collection.
+ */
+export function measureOf(machine: Machine): () => number {
+  return () => new Walk(machine.heap).measure(machine);
 }
 
 class Walk {

@@ -16,8 +16,8 @@ import {
   LuaError,
   LuaSyntaxError,
   type LuaTable,
-  liveBytes,
   Machine,
+  measureOf,
   type Prototype,
   stringMetatable,
   type TokenCount,
@@ -188,7 +188,7 @@ function register(prototype: Prototype, heap: Heap, globals: LuaTable): Registra
     host: registration,
   });
   const { measure } = heap;
-  heap.measure = () => liveBytes(machine);
+  heap.measure = measureOf(machine);
   machine.call(new Closure(prototype, []), []);
   heap.measure = measure;
   return registration;

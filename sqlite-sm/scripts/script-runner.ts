@@ -16,8 +16,8 @@ import {
   type HeapLimits,
   LuaError,
   LuaTable,
-  liveBytes,
   Machine,
+  measureOf,
   stringMetatable,
   type Value,
 } from '../../lua/index.js';
@@ -277,7 +277,7 @@ export class ScriptRunner {
       chooseSeed: () => Math.floor(chance() * 2 ** 32),
       host: calls,
     });
-    heap.measure = () => liveBytes(machine);
+    heap.measure = measureOf(machine);
     keyspace.random = chance;
     keyspace.isInScript = true;
     const changeWeight = keyspace.budget.weighChanges(paysFullCost(keyspace) ? 2 : 0);

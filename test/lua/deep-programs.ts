@@ -8,9 +8,9 @@ import {
   Heap,
   LuaError,
   LuaSyntaxError,
-  liveBytes,
   Machine,
   makeGlobals,
+  measureOf,
   stringMetatable,
 } from '../../lua/index.js';
 
@@ -58,7 +58,7 @@ for (const program of programs) {
     chooseSeed: () => 1,
     host: undefined,
   });
-  heap.measure = () => liveBytes(machine);
+  heap.measure = measureOf(machine);
   try {
     machine.call(new Closure(compile(program, '@program'), []), []);
   } catch (error) {
