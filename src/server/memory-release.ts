@@ -9,7 +9,7 @@
 // - when much of its data was deleted
 //
 // A server whose data nears or exceeds `value-memory` needs one every few seconds under load. It
-// collects gradually, whenever the process has grown far beyond that memory.
+// collects gradually, whenever the process has grown far beyond that memory. So does an idle one.
 
 import type { Timers } from '../../raft/internal.js';
 import type { MemoryShares } from '../options/index.js';
@@ -43,7 +43,7 @@ const deletedBytesMin = 64 * MiB;
 const deletedShareMin = 1 / 4;
 /** The process is idle when it works for less than this share of the time. */
 const idleShare = 0.1;
-/** A collection discards optimized code, so a short break of the load does not count. */
+/** The young generation has to grow again afterwards, so a short break does not count. */
 const idlePeriodsMin = 3;
 /**
  * One collection is not enough: the second compacts what the first has swept, and V8 shrinks its
@@ -151,7 +151,8 @@ export class MemoryRelease {
     const isPassDue = isIdle && this.#passesLeft > 0;
     if (isPassDue || hasShrunk) {
       this.#dataBytesMax = dataBytes;
-      this.#collect();
+      if (hasShrunk) this.#collect();
+      else this.#collectWhileIdle();
     }
     if (isPassDue && --this.#passesLeft === 0) {
       this.#isOverheadDue = true;
@@ -170,11 +171,22 @@ export class MemoryRelease {
     this.#isTrimDue = true;
   }
 
-  #collectGradually(): void {
+  /**
+   * A forced collection would discard the optimized code of all commands, so that each burst of
+   * requests had to compile it again. The time that a pass takes must not count as load.
+   */
+  #collectWhileIdle(): void {
+    this.#collectGradually(() => {
+      this.#busyMsAtStart = this.#options.busyMs();
+    });
+  }
+
+  #collectGradually(done?: () => void): void {
     this.#collectingSinceMs = this.#options.monotonicMs();
     this.#options.collectGradually(() => {
       this.#collectingSinceMs = undefined;
       this.#isTrimDue = true;
+      done?.();
     });
   }
 }

@@ -47,6 +47,9 @@ export function tuneV8WhenBusy(): void {
 function tune(): void {
   v8.setFlagsFromString(`--heap-growing-percent=${heapGrowthPercent}`);
   v8.setFlagsFromString(`--retain-maps-for-n-gc=${keptClassCollections}`);
+  // Some seconds after a load, V8 would drop these classes all the same, to save memory. An idle
+  // server returns its memory without that (../memory-release.ts).
+  v8.setFlagsFromString('--memory-reducer-gc-count=0');
   // Waiting commands survive a collection. V8 would conclude that all of them live long, and create
   // them in the old generation, where they keep their arguments alive until a full collection.
   v8.setFlagsFromString('--no-allocation-site-pretenuring');

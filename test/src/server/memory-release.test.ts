@@ -13,10 +13,13 @@ class Process {
   isBusy = false;
   hasColdData = false;
   hasSlowCollector = false;
+  /** The processor time of a gradual collection. */
+  collectionMs = 0;
   collections = 0;
   gradualCollections = 0;
   peak = 0;
   #collected = 0;
+  #collection = { leftMs: 0, done: (): void => {} };
   #nowMs = 0;
   #busyMs = 0;
   #timer = { dueMs: 0, callback: (): void => {} };
@@ -45,7 +48,8 @@ class Process {
         if (this.hasSlowCollector) return;
         this.#collected += this.garbage;
         this.garbage = 0;
-        done();
+        if (this.collectionMs === 0) done();
+        else this.#collection = { leftMs: this.collectionMs, done };
       },
       trim: () => {
         this.#collected = 0;
@@ -57,10 +61,15 @@ class Process {
     return this.data + this.overhead + this.garbage + this.#collected;
   }
 
+  get counts() {
+    return { forced: this.collections, gradual: this.gradualCollections };
+  }
+
   run(seconds: number): void {
     for (let ms = 0; ms < 1000 * seconds; ms++) {
       this.#nowMs++;
-      if (this.isBusy) this.#busyMs++;
+      if (this.isBusy || this.#collection.leftMs > 0) this.#busyMs++;
+      if (--this.#collection.leftMs === 0) this.#collection.done();
       this.garbage += this.rate;
       this.peak = Math.max(this.peak, this.size);
       if (this.#nowMs >= this.#timer.dueMs) this.#timer.callback();
@@ -110,12 +119,18 @@ describe('Unused memory', () => {
     process.run(30);
     Object.assign(process, { isBusy: true, data: 100, garbage: 200 });
     process.run(30);
-    assert.equal(process.collections, 0);
+    assert.deepEqual(process.counts, { forced: 0, gradual: 0 });
     process.isBusy = false;
     process.run(10);
     assert.equal(process.size, 170);
     process.run(120);
-    assert.equal(process.collections, 3);
+    assert.deepEqual(process.counts, { forced: 0, gradual: 3 });
+  });
+
+  it('is returned in passes that follow each other, although each takes processor time', () => {
+    const process = Object.assign(new Process(), { garbage: 200, collectionMs: 500 });
+    process.run(12);
+    assert.equal(process.gradualCollections, 3);
   });
 
   it('is kept during a short break of the load', () => {
@@ -124,14 +139,14 @@ describe('Unused memory', () => {
     process.run(30);
     process.isBusy = false;
     process.run(5);
-    assert.equal(process.collections, 0);
+    assert.deepEqual(process.counts, { forced: 0, gradual: 0 });
   });
 
   it('is not looked for again and again when it turns out to be in use', () => {
     const process = new Process();
     process.overhead = 300;
     process.run(120);
-    assert.equal(process.collections, 3);
+    assert.deepEqual(process.counts, { forced: 0, gradual: 3 });
     process.garbage = 20;
     process.run(10);
     assert.equal(process.size, 300);
