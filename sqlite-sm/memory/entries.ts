@@ -73,14 +73,22 @@ const wordsPerHead = headBytes / 4;
 const vacantWords = new Uint32Array(wordsPerHead * chunkEntries);
 const vacantNumbers = new Float64Array(vacantWords.buffer);
 
-/** The use of a chunk's entries. */
-interface ChunkUse {
+/**
+ * The use of a chunk's entries. An object literal would share V8's hidden class with others that
+ * begin with `number`, such as a line of the slow log. Their doubles would make the number of every
+ * entry a double.
+ */
+class ChunkUse {
   readonly number: number;
-  count: number;
+  count = 0;
   /** The entries from this position on were never used. */
-  unusedAt: number;
+  unusedAt = 0;
   /** The entry that was freed last, + 1. The block of each free entry names the next one. */
-  free: number;
+  free = 0;
+
+  constructor(number: number) {
+    this.number = number;
+  }
 }
 
 export class Entries {
@@ -126,7 +134,7 @@ export class Entries {
   }
 
   #addChunk(): ChunkUse {
-    const use = { number: this.#uses.length, count: 0, unusedAt: 0, free: 0 };
+    const use = new ChunkUse(this.#uses.length);
     this.#uses.push(use);
     this.#withSpace.push(use);
     this.#expiries.addChunk();
