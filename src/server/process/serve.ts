@@ -7,7 +7,7 @@ import { startMemoryRelease } from '../server-limits.js';
 import { die, openLog } from './log.js';
 import { watchNpmParent } from './npm-parent.js';
 import { ServiceManager } from './service-manager.js';
-import { tuneV8WhenBusy } from './v8-tuning.js';
+import { keepOptimizedCode, tuneV8WhenBusy } from './v8-tuning.js';
 
 /** Resolves when the server listens. Exits the process when the server fails or has stopped. */
 export async function serve(options: ServerOptions): Promise<Server> {
@@ -43,6 +43,7 @@ export async function serve(options: ServerOptions): Promise<Server> {
   process.on('SIGTERM', stop);
   process.on('SIGINT', stop);
   manager.ready();
+  keepOptimizedCode();
   tuneV8WhenBusy();
   return server;
 }

@@ -1,7 +1,7 @@
 // Settings of V8 for a server under load.
 //
-// They wait for the first load. With them, a start would optimize the module loader of each thread,
-// and an idle server all of its timers.
+// None is set before the server has started, because V8 rejects a code cache that was made with
+// other settings. Those that cost memory wait for the first load.
 
 import { performance } from 'node:perf_hooks';
 import v8 from 'node:v8';
@@ -28,6 +28,11 @@ const checkMs = 1000;
 /** The server is under load when its event loop has worked for so long between two checks. */
 const busyMsMin = 50;
 
+/** For all threads. It must precede the first load, whose code would still be discarded once. */
+export function keepOptimizedCode(): void {
+  v8.setFlagsFromString(`--retain-maps-for-n-gc=${keptClassCollections}`);
+}
+
 export function tuneV8WhenBusy(): void {
   let before = performance.eventLoopUtilization().active;
   let wasBusy = false;
@@ -46,9 +51,8 @@ export function tuneV8WhenBusy(): void {
 
 function tune(): void {
   v8.setFlagsFromString(`--heap-growing-percent=${heapGrowthPercent}`);
-  v8.setFlagsFromString(`--retain-maps-for-n-gc=${keptClassCollections}`);
-  // Some seconds after a load, V8 would drop these classes all the same, to save memory. An idle
-  // server returns its memory without that (../memory-release.ts).
+  // Some seconds after a load, V8 would discard the optimized code to save memory. An idle server
+  // returns its memory without that (../memory-release.ts).
   v8.setFlagsFromString('--memory-reducer-gc-count=0');
   // Waiting commands survive a collection. V8 would conclude that all of them live long, and create
   // them in the old generation, where they keep their arguments alive until a full collection.
