@@ -16,8 +16,15 @@ const allowanceMsMin = 4;
  * meets one run instead of one in each of its turns.
  */
 const turnsPerRun = 3;
+/** If turns are long, the queue waits no longer than this, or the tasks would starve. */
+const waitMsMax = 12;
 /** After a shorter run, the next follows in the next turn: many slices only pass a message on. */
 const noticeableMs = 1;
+/**
+ * A task may catch up on the turns that it has waited for, until the run has taken this long.
+ * Otherwise a read that has waited behind one long command would wait as long again for the tasks.
+ */
+const catchUpMsMax = 6;
 
 export class BackgroundScheduler implements Timers {
   readonly #timers: Timers;
@@ -27,8 +34,7 @@ export class BackgroundScheduler implements Timers {
   #isScheduled = false;
   /** When the queue last began to wait for its turn. */
   #waitingSinceMs = 0;
-  /** How many turns the next run waits for. */
-  #turnCount = 1;
+  #wasLastRunLong = false;
 
   constructor(timers: Timers, monotonicMs: () => number) {
     this.#timers = timers;
@@ -70,26 +76,33 @@ export class BackgroundScheduler implements Timers {
     if (this.#isScheduled || this.#slices.length === 0) return;
     this.#isScheduled = true;
     this.#waitingSinceMs = this.#monotonicMs();
-    this.#runAfter(this.#turnCount);
+    this.#awaitTurn(1);
   }
 
-  #runAfter(turnCount: number): void {
-    this.#timers.atTurnEnd(() => (turnCount > 1 ? this.#runAfter(turnCount - 1) : this.#run()));
+  #awaitTurn(turnCount: number): void {
+    this.#timers.atTurnEnd(() => {
+      const waitedMs = this.#monotonicMs() - this.#waitingSinceMs;
+      const isEarly = this.#wasLastRunLong && turnCount < turnsPerRun && waitedMs < waitMsMax;
+      if (isEarly) this.#awaitTurn(turnCount + 1);
+      else this.#run(turnCount, waitedMs);
+    });
   }
 
-  #run(): void {
+  #run(turnCount: number, waitedMs: number): void {
     const startMs = this.#monotonicMs();
     // On a saturated thread the tasks get as much time as the clients have just had. With a fixed
     // allowance, write-backs and eviction would fall behind the writes that cause them.
-    const allowanceMs = Math.max(allowanceMsMin, startMs - this.#waitingSinceMs);
-    // What these slices ask for joins the queue. A task gets at most one slice for each turn that
-    // has passed, so one that only polls for something does not use up the allowance.
-    let left = this.#turnCount * this.#slices.length;
+    const allowanceMs = Math.max(allowanceMsMin, waitedMs);
     try {
-      do this.#slices.shift()?.();
-      while (--left > 0 && this.#slices.length > 0 && this.#monotonicMs() - startMs < allowanceMs);
+      // What the slices ask for joins the queue, and belongs to the next round.
+      for (let round = 0; round < turnCount; round++) {
+        const endMs = startMs + (round === 0 ? allowanceMs : Math.min(allowanceMs, catchUpMsMax));
+        for (let left = this.#slices.length; left > 0 && this.#monotonicMs() < endMs; left--) {
+          this.#slices.shift()?.();
+        }
+      }
     } finally {
-      this.#turnCount = this.#monotonicMs() - startMs < noticeableMs ? 1 : turnsPerRun;
+      this.#wasLastRunLong = this.#monotonicMs() - startMs >= noticeableMs;
       this.#isScheduled = false;
       this.#schedule();
     }

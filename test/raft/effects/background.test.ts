@@ -74,8 +74,15 @@ describe('BackgroundScheduler', () => {
     for (const name of 'abcdefgh') startTask(name, 2);
     assert.equal(turn(10), 'abcde');
     assert.deepEqual(turns(3, 0), ['', '', 'fg']);
-    assert.deepEqual(turns(3, 6), ['', '', 'habcdefgh']);
-    assert.deepEqual(turns(3, 100), ['', '', 'abcdefgh'.repeat(3)]);
+    assert.deepEqual(turns(2, 6), ['', 'habcde']);
+    assert.deepEqual(turns(2, 100), ['fghabcde', 'fghabcde']);
+  });
+
+  it('lets a task catch up only briefly after a long turn', () => {
+    const { startTask, turn } = thread();
+    startTask('a', 2);
+    startTask('b', 2);
+    assert.deepEqual([turn(), turn(), turn(), turn(50)], ['ab', '', '', 'aba']);
   });
 
   it('does not call a timer that is cancelled while it waits in the queue', () => {
