@@ -53,7 +53,7 @@ export function scanKeys(keyspace: Keyspace, afterId: number, limit: number): Sc
 /** The names wanted that have not expired, ordered by slot and then by name. */
 export function readSortedNames(keyspace: Keyspace, isWanted: (name: Buffer) => boolean): Buffer[] {
   const { keys, slotMoves } = keyspace;
-  const bySlot: Buffer[][] = [];
+  const bySlot = new Map<number, Buffer[]>();
   keyspace.budget.visit(keys.orders.count);
   keyspace.budget.spend(keyspace.budget.prices.allSlots);
   // By id, because that is the order of the rows of cold keys.
@@ -63,10 +63,10 @@ export function readSortedNames(keyspace: Keyspace, isWanted: (name: Buffer) => 
     const name = keys.blocks.name(entry);
     if (!isWanted(name)) continue;
     keyspace.budget.copy(name.length);
-    bySlot[slot] ??= [];
-    bySlot[slot].push(name);
+    bySlot.getOrInsertComputed(slot, () => []).push(name);
   }
-  return bySlot.flatMap((inSlot) => inSlot.sort(Buffer.compare));
+  const slots = [...bySlot.keys()].sort((a, b) => a - b);
+  return slots.flatMap((slot) => bySlot.get(slot)!.sort(Buffer.compare));
 }
 
 /** `undefined` when there are no keys, or almost all of them have expired. */
