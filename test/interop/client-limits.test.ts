@@ -2,6 +2,7 @@
 // waits.
 
 import assert from 'node:assert/strict';
+import { clientSocketCount } from './client-sockets.js';
 import { ClusterUnderTest, type ServerUnderTest } from './cluster-under-test.js';
 import { eventually, pause } from './eventually.js';
 import { type ErrorAnswer, encodeRequest, type RespConnection } from './resp-connection.js';
@@ -174,16 +175,16 @@ describe('Limits of clients', () => {
       const connections: RespConnection[] = [];
       try {
         await fillUp(connections);
-        const before = leader.descriptorCount;
+        const count = () => clientSocketCount(leader.pid!, leader.clientPort);
+        const before = count();
+        assert(before >= connections.length, `${before} sockets`);
         for (let at = 0; at < 50; at += 1) {
           const refused = await leader.connect();
           // What a client library says at once, before it has read that it is not welcome.
           refused.send(encodeRequest(['HELLO', '3']));
           await refused.closed;
         }
-        await eventually('the descriptors are given back', () => {
-          return leader.descriptorCount <= before + 2;
-        });
+        await eventually('the descriptors are given back', () => count() <= before + 2);
       } finally {
         for (const connection of connections) connection.close();
       }
