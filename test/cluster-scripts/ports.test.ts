@@ -5,7 +5,7 @@ import net from 'node:net';
 import { planCluster } from '../../cluster-scripts/local-cluster.js';
 import { assertPortsFree, httpPortOffset } from '../../cluster-scripts/ports.js';
 import { freeBasePort } from '../../cluster-scripts/start.js';
-import { freeBasePorts } from '../interop/free-ports.js';
+import { freeBasePorts, recentPortsMax } from '../interop/free-ports.js';
 
 describe('ports', () => {
   it('of dashboards begin at 8379 for `holt start --servers`, unless a server needs that', () => {
@@ -32,9 +32,9 @@ describe('ports', () => {
   });
 
   it('of servers under test are not given out again while nothing listens on them', async () => {
-    // Were they chosen independently, two of these would overlap in nearly every run.
+    // Each server has five ports. Were they chosen independently, two servers would overlap.
     const bases = [];
-    for (let at = 0; at < 50; at++) bases.push(...(await freeBasePorts(1)));
+    while (5 * (bases.length + 1) <= recentPortsMax) bases.push(...(await freeBasePorts(1)));
     const ports = bases.flatMap((base) => [base, base + 1, base + 2, base + 3]);
     assert.equal(new Set(ports).size, ports.length);
   });

@@ -40,7 +40,7 @@ const badPorts = new Set([
  * its test may start it again. Older ones are forgotten, so that the range never runs out.
  */
 const recentPorts: number[] = [];
-const recentPortsMax = Math.floor((basePortMax - basePortMin) / 8);
+export const recentPortsMax = Math.floor((basePortMax - basePortMin) / 8);
 
 /**
  * `count` base ports that were free a moment ago, as were those of `replicas` behind each. `taken`:
