@@ -106,11 +106,15 @@ function isSimpleRead({ args: [name] }: PendingRead): boolean {
 const knownLocks = new WeakMap<SlotLock, boolean>();
 
 function changesOnlyDefinitions(lock: SlotLock): boolean {
-  return knownLocks.getOrInsertComputed(lock, ({ parts }) =>
-    parts.every((part) =>
-      readTransaction(part).commands.every(
-        ({ args }) => isChangeOfFeeds(args) || changesOnlyCatalog(args),
-      ),
-    ),
+  return knownLocks.getOrInsertComputed(
+    lock,
+    ({ parts }) => parts.length > 0 && parts.every(isChangeOfDefinitions),
   );
+}
+
+function isChangeOfDefinitions(part: Buffer): boolean {
+  const { commands } = readTransaction(part);
+  const isDefining = ({ args }: (typeof commands)[number]): boolean =>
+    isChangeOfFeeds(args) || changesOnlyCatalog(args);
+  return commands.length > 0 && commands.every(isDefining);
 }
