@@ -16,7 +16,7 @@ const allowanceMsMin = 4;
  * meets one run instead of one in each of its turns.
  */
 const turnsPerRun = 3;
-/** If turns are long, the queue waits no longer than this, or the tasks would starve. */
+/** The queue runs in an earlier turn once it has waited this long, so that tasks do not starve. */
 const waitMsMax = 12;
 /** After a shorter run, the next follows in the next turn: many slices only pass a message on. */
 const noticeableMs = 1;

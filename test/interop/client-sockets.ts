@@ -4,8 +4,8 @@ import fs from 'node:fs';
 
 /**
  * Files and connections with other servers are left out, because a cluster opens more of them for
- * some time after its start. A socket that the kernel no longer lists counts: it has been closed at
- * both ends, but not released.
+ * some time after its start. A socket that is missing from the kernel's table of TCP connections is
+ * counted, because that is how a leaked descriptor of a closed connection appears.
  */
 export function clientSocketCount(pid: number, port: number): number {
   const rows = fs.readFileSync(`/proc/${pid}/net/tcp`, 'utf8').trim().split('\n').slice(1);
