@@ -195,14 +195,17 @@ export class ClusterUnderTest {
 
   /** Each server leads the group of its number. So it stays until a server is lost. */
   async spreadLeaders(): Promise<void> {
-    for (const group of this.groups) {
-      await eventually(`server ${group} leads group ${group}`, async () => {
-        const leader = await this.leaderOf(group);
-        if (leader.server.number === group) return true;
-        await leader.call('HOLT', 'MEMBERS', 'TRANSFER-LEADER', group);
-        return false;
-      });
-    }
+    for (const group of this.groups) await this.makeLeader(group, group);
+  }
+
+  /** Resolves when the server of this number leads the group and serves. */
+  async makeLeader(number: number, group = 1): Promise<void> {
+    await eventually(`server ${number} leads group ${group}`, async () => {
+      const leader = await this.leaderOf(group);
+      if (leader.server.number === number) return true;
+      await leader.call('HOLT', 'MEMBERS', 'TRANSFER-LEADER', number);
+      return false;
+    });
   }
 
   /** The running servers that do not lead. */

@@ -77,11 +77,25 @@ describe('The work budget', function () {
     client.close();
     for (const server of cluster.servers.slice(0, 2)) await upgrade(server);
     client = await RespConnection.open(cluster.server(1).basePort);
-    await eventually('it is refused', async () =>
-      /^-ERR unknown command/.test(String(await client.call('HOLT', 'SET-WORK-BUDGET', 2))),
-    );
-    const conditional = [['MULTI'], ['SET', 'a', 1], ['EXEC', 'XX', 'b']];
-    assert.match(String((await client.pipeline(conditional)).at(-1)), /^-EXECABORT/);
+    const reason = 'unknown command or database: not all servers of the group know it';
+    const cases = [
+      // The proxy does not send the transaction to a leader that could not read it.
+      { leader: 3, refusal: `-EXECABORT Transaction discarded because of: ${reason}` },
+      // An upgraded leader gets it, and refuses it because of server 3.
+      { leader: 2, refusal: `-ERR ${reason}` },
+    ];
+    for (const { leader, refusal } of cases) {
+      await cluster.makeLeader(leader);
+      // After this write, the proxy is linked to the new leader.
+      await eventually('it writes', async () => (await client.call('SET', 'b', 1)) === 'OK');
+      assert.match(
+        String(await client.call('HOLT', 'SET-WORK-BUDGET', 2)),
+        /^-ERR unknown command/,
+      );
+      const conditional = [['MULTI'], ['SET', 'a', 1], ['EXEC', 'XX', 'b']];
+      assert.equal(String((await client.pipeline(conditional)).at(-1)), refusal);
+      assert.equal(await client.call('EXISTS', 'a'), 0);
+    }
     await upgrade(cluster.server(3));
     await eventually('it is accepted', async () => {
       return (await client.call('HOLT', 'SET-WORK-BUDGET', 2)) === 'OK';
