@@ -337,6 +337,8 @@ const priceVersions = {
   searchedListByte: [22, 1],
   /** Each expired member that SPOP deletes before it chooses. */
   expiredMember: [22, 60],
+  /** Each suggestion of a dictionary that outgrows its packed form, for indexing it. */
+  indexedSuggestion: [22, 60],
 } as const satisfies Record<string, readonly [number, number]>;
 
 export type Prices = { readonly [Price in keyof typeof priceVersions]: number };

@@ -59,6 +59,10 @@ export class Dictionary implements Collection {
     const exists = rows.search(name);
     const sum = Math.fround(weight) + (exists && isIncrement ? weightOf(rows.detail!) : 0);
     if (Number.isNaN(sum)) return false;
+    // The price depends only on the count, because another replica may have the index already.
+    if (!exists && this.count === packedCountMax) {
+      this.data.owner.budget.spendFor('indexedSuggestion', packedCountMax);
+    }
     const value = exists && payload.length === 0 ? Buffer.from(rows.value) : payload;
     rows.put(name, value, detailOf(text, sum));
     this.#indexIfLarge(value);
