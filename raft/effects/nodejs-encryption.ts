@@ -65,7 +65,7 @@ const plainDialsMax = 50;
 
 const contextOptions = {
   minVersion: 'TLSv1.3',
-  // The only one that takes a key which was agreed on beforehand, with Node.js 20.
+  // With a pre-shared key, the handshake of Node.js's default, TLS_AES_256_GCM_SHA384, fails.
   ciphers: 'TLS_AES_128_GCM_SHA256',
   // The default is secp384r1, which takes many times as long.
   ecdhCurve: 'X25519',

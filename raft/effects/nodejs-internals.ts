@@ -80,7 +80,7 @@ export class DirectWrite {
  * Why the peer's certificate is invalid; undefined if it is valid. Node.js sets `authorized` only
  * on sockets that a `tls.Server` has accepted. Fallback: no certificate is valid.
  *
- * The peer must have sent a certificate: before the handshake, this call crashes Node.js 20.
+ * The peer must have sent a certificate: before the handshake, this call crashes Node.js.
  */
 export function verificationError({ ssl }: SocketInside): string | undefined {
   if (ssl?.verifyError === undefined) return 'this version of Node.js cannot verify it';

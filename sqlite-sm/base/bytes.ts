@@ -32,13 +32,10 @@ export function compareName(
   return end - start - name.length;
 }
 
-/** Node.js 20 looks up a method of a typed array at each call, even in optimized code. */
-const setBytes = Uint8Array.prototype.set;
-
 /** As `bytes.set(source, offset)`, which costs as much as a loop over some ten bytes. */
 export function putBytes(bytes: Buffer, offset: number, source: Uint8Array): void {
   const { length } = source;
-  if (length > 10) setBytes.call(bytes, source, offset);
+  if (length > 10) bytes.set(source, offset);
   else for (let i = 0; i < length; i++) bytes[offset + i] = source[i] as number;
 }
 

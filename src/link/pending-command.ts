@@ -7,8 +7,7 @@
 //     └ TransactionRead   EXEC without writes: reads several keys without interruption
 //
 // One is created per command, so they are kept small. The two base classes assign their fields in
-// the constructor: once a class field has been defined for five different subclasses, Node.js 20
-// does so by a call into C++, which adds about 6 µs to each object.
+// the constructor, because V8 defines a class field more slowly once many subclasses share it.
 
 import type { Reply } from '../../resp/internal.js';
 import {

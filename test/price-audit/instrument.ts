@@ -2,14 +2,14 @@
 //
 // It works on the compiler's output, where each statement begins a line.
 
-import type { LoadHook } from 'node:module';
+import type { LoadHookSync } from 'node:module';
 
 const counted = /\/dist\/(sqlite-sm|resp|lua)\//;
 /** No variable of the state machine may hide it. */
 const count = '++$work[0]';
 
-export const load: LoadHook = async (url, context, nextLoad) => {
-  const loaded = await nextLoad(url, context);
+export const load: LoadHookSync = (url, context, nextLoad) => {
+  const loaded = nextLoad(url, context);
   if (!counted.test(url)) return loaded;
   const lines = String(loaded.source).split('\n').map(instrument);
   return { ...loaded, source: `const $work = globalThis.auditedWork; ${lines.join('\n')}` };

@@ -1,7 +1,8 @@
 // Two ways to measure what a command takes, both in steps of ten nanoseconds.
 
 import { Buffer } from 'node:buffer';
-import { register } from 'node:module';
+import { registerHooks } from 'node:module';
+import { load } from './instrument.js';
 
 export interface Meter {
   /** A count that only rises. */
@@ -31,7 +32,7 @@ const bytesPerCount = 64;
 export function startWorkMeter(): Meter {
   const work = new Float64Array(1);
   Object.assign(globalThis, { auditedWork: work });
-  register('./instrument.js', import.meta.url);
+  registerHooks({ load });
 
   // biome-ignore lint/suspicious/noExplicitAny: the native functions have many signatures
   type Call = (target: any, args: any[], result: any) => number;
