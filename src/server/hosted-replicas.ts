@@ -52,6 +52,7 @@ import type {
 import type { MeasuredPort } from '../monitoring/index.js';
 import type { ServerOptions, SettingsChange } from '../options/index.js';
 import { FirstPort } from './first-port.js';
+import { logOfGroup } from './process/log.js';
 import type { RunningReplica } from './replica/replica.js';
 import type { ReplicaConfig, ReplicaEvents } from './replica/replica-config.js';
 import { startReplica } from './replica/start-replica.js';
@@ -408,7 +409,7 @@ export class HostedReplicas {
     const config = configOf(this.#identity, hostedReplica(this.#identity, group), this.#map);
     this.#firstPort.giveBack(config.self.clientPort);
     try {
-      const replica = await placer.startReplica(config, log.child({ group }), {
+      const replica = await placer.startReplica(config, logOfGroup(log, group), {
         ...this.#options,
         onFailed: (error) => this.#onFailed(group, error),
         onLeadership: (leadership) => {

@@ -62,6 +62,7 @@ import { askAfterFirstUsers, bringFirstUsers, readFirstUsers } from './first-use
 import { formCluster } from './forming.js';
 import { HostedReplicas } from './hosted-replicas.js';
 import { type AskToJoin, joinCluster } from './join.js';
+import { logOfGroup } from './process/log.js';
 import { clientsMaxOf, serverProcess } from './process-facts.js';
 import { checkProtection, openCertificates } from './protection.js';
 import { metadataOptions, replicaConfig } from './raft-configs.js';
@@ -182,7 +183,7 @@ export class Server {
     this.#opened = opened;
     this.#self = self;
     this.#settings = { ...options, threads, maxclients: Math.min(options.maxclients, clientsMax) };
-    this.#metadataLog = log.child({ group: 0 });
+    this.#metadataLog = logOfGroup(log, 0);
     this.#monitor = new Monitor({
       settings: () => this.#settings,
       ownNames,

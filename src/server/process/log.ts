@@ -9,6 +9,14 @@ export function openLog(level: ServerOptions['logLevel']): Logger {
   return pino({ level, base: null, timestamp: pino.stdTimeFunctions.isoTime }, logDestination());
 }
 
+/**
+ * The log of a replica of `group`. A line about another group may name that one instead. With a
+ * binding of pino, such a line would have the key `group` twice, which strict parsers refuse.
+ */
+export function logOfGroup(log: Logger, group: number): Logger {
+  return log.child({}, { formatters: { log: (fields) => ({ group, ...fields }) } });
+}
+
 /** Exits the process, or the worker thread that calls it. */
 export function die(log: Logger, error: unknown, text: string): never {
   // The messages of these errors are for the operator; a stack trace is not. An error from another

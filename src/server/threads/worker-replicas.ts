@@ -11,6 +11,7 @@ import {
   plainError,
   type SharedState,
 } from '../../threads/index.js';
+import { logOfGroup } from '../process/log.js';
 import type { Replica } from '../replica/replica.js';
 import type { ReplicaEvents } from '../replica/replica-config.js';
 import { startReplica } from '../replica/start-replica.js';
@@ -103,7 +104,7 @@ export class WorkerReplicas {
     const { group } = given;
     const options = settingsIn(state.values) as ServerOptions;
     const config = { ...given, map: state.values.map, options, process };
-    const replica = await startReplica(config, log.child({ group }), {
+    const replica = await startReplica(config, logOfGroup(log, group), {
       ...events,
       onFailed: (error) => this.#main.notify('onFailed', group, plainError(error)),
       // The replica is in the middle of the change, and has no consistent status yet.
