@@ -24,6 +24,9 @@ const heapGrowthPercent = 400;
  */
 const keptClassCollections = 1_000_000_000;
 
+/** 23 days, which is almost the most that V8's setting can hold. */
+const memoryReducerDelayMs = 2_000_000_000;
+
 const checkMs = 1000;
 /** The server is under load when its event loop has worked for so long between two checks. */
 const busyMsMin = 50;
@@ -43,17 +46,18 @@ export function tuneV8WhenBusy(): void {
     // A single busy period may be the first election.
     if (isBusy && wasBusy) {
       cancel();
-      tune();
+      tuneV8();
     }
     wasBusy = isBusy;
   });
 }
 
-function tune(): void {
+export function tuneV8(): void {
   v8.setFlagsFromString(`--heap-growing-percent=${heapGrowthPercent}`);
-  // Some seconds after a load, V8 would discard the optimized code to save memory. An idle server
-  // returns its memory without that (../memory-release.ts).
-  v8.setFlagsFromString('--memory-reducer-gc-count=0');
+  // Some seconds after a load, V8's memory reducer would discard the optimized code to save memory.
+  // An idle server returns its memory without that (../memory-release.ts). Lowering the reducer's
+  // number of collections instead would abort the process if any thread had just done one of them.
+  v8.setFlagsFromString(`--memory-reducer-delay-ms=${memoryReducerDelayMs}`);
   // Waiting commands survive a collection. V8 would conclude that all of them live long, and create
   // them in the old generation, where they keep their arguments alive until a full collection.
   v8.setFlagsFromString('--no-allocation-site-pretenuring');
